@@ -136,13 +136,17 @@ public final class MembershipManager implements ClusterAdmin {
    * block on disk I/O.
    */
   public void propagate() {
-    if (hasRemoved(config.memberId())) {
+    boolean selfRemoved = hasRemoved(config.memberId());
+    if (selfRemoved) {
       onRemoved();
     }
     FeatureLevel level = replica.clusterVersion().level();
     long index = replica.applied().index();
     try {
-      metadata.update(stored -> stored.withLevel(level).withMembers(index, members()));
+      // `kubeadm reset` deletes the data directory as soon as any member confirms the removal. A
+      // new file would make that fail, and a write that comes after it would be a fatal error.
+      metadata.update(
+          stored -> (selfRemoved ? stored : stored.withMembers(index, members())).withLevel(level));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
