@@ -133,7 +133,9 @@ class MemoryBudgetIT {
       MemberClient client = cluster.client(i).withTimeout(TIMEOUT);
       Await.until("the backlog to drain", TIMEOUT, () -> client.put("after", "").isSuccess());
       assertEquals(put.getValue(), client.get("objects/large").orThrow().getKvs(0).getValue());
-      assertTrue(peakResidentMib(cluster.member(i)) <= budgetMib);
+      long peakMib = peakResidentMib(cluster.member(i));
+      String role = i == leader ? "leader" : i == stopped ? "restarted follower" : "follower";
+      assertTrue(peakMib <= budgetMib, "the " + role + " had " + peakMib + " MiB resident");
     }
   }
 
