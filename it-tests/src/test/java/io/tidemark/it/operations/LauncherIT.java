@@ -42,6 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the launcher script and {@code java -jar}, as a service manager runs them. */
@@ -160,6 +161,38 @@ class LauncherIT {
           result.out().contains(" --enable-final-field-mutation=ALL-UNNAMED "),
           result::describe);
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--memory-bytes=536870912 --max-request-bytes=4194304, '', 2097152",
+    "-max-request-bytes 10485760 -memory-bytes 1073741824, '', 2097152",
+    "--memory-bytes=1073741824, 10485760, 2097152",
+    "--memory-bytes=268435456 --max-request-bytes=4194304, '', 131072",
+    "--memory-bytes=1073741824 --max-request-bytes=1572864, 10485760, ''",
+    "--memory-bytes=1073741824 --max-request-bytes=large, '', ''",
+    "--memory-bytes=1073741824, '', ''",
+    "--memory-bytes=2147483648 --max-request-bytes=10485760, '', ''"
+  })
+  void returnsTheFreedBlocksOfLargeRequestsUnderASmallBudget(
+      String flags, String variable, String threshold) throws IOException {
+    Path java = Files.createDirectory(directory.resolve("bin")).resolve("java");
+    Files.writeString(java, "#!/bin/sh\necho \"$MALLOC_MMAP_THRESHOLD_\"\n");
+    assertTrue(java.toFile().setExecutable(true));
+    Result result =
+        installedLauncher()
+            .withArgs(flags.split(" "))
+            .env(
+                Map.of(
+                    "TIDEMARK_JAVA_HOME",
+                    directory.toString(),
+                    "ETCD_MAX_REQUEST_BYTES",
+                    variable,
+                    "MALLOC_MMAP_THRESHOLD_",
+                    ""))
+            .run(TIMEOUT);
+    assertEquals(0, result.exitCode(), result::describe);
+    assertEquals(threshold, result.out().strip());
   }
 
   @Test
