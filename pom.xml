@@ -42,6 +42,7 @@
     <module>member</module>
     <module>backup</module>
     <module>backup/s3</module>
+    <module>standby</module>
     <module>values</module>
     <module>server</module>
     <module>ctl</module>
@@ -59,7 +60,7 @@
 
   <properties>
     <!-- The version of Tidemark. Every module, the launchers and the servers' responses take it from here. -->
-    <revision>0.6.0</revision>
+    <revision>0.7.0-SNAPSHOT</revision>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
@@ -414,6 +415,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-standby</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

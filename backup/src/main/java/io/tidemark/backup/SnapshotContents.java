@@ -1,103 +1,38 @@
 package io.tidemark.backup;
 
-import com.google.protobuf.ByteString;
-import io.tidemark.api.authpb.Role;
-import io.tidemark.api.authpb.User;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.logpb.StandbyCommand;
-import io.tidemark.api.metadatapb.LeaseRecord;
 import io.tidemark.api.mvccpb.Event;
-import io.tidemark.api.mvccpb.KeyValue;
-import io.tidemark.backup.bbolt.BboltReader;
-import io.tidemark.mvcc.model.StoredRecord;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 
 /**
- * Reads a snapshot file as the messages that a standby proposes. Not thread-safe. Methods block on
- * disk I/O, and throw an {@link IOException} with a user-facing message if the file is corrupt.
+ * A snapshot, as the messages that a standby proposes. Not thread-safe. Methods block on disk I/O,
+ * and throw an {@link IOException} with a user-facing message if the snapshot is corrupt.
  */
-public final class SnapshotContents implements AutoCloseable {
-  private final SnapshotFileReader reader;
-  private final BboltReader file;
-
-  /** Opens a file, and verifies its checksum. */
-  public SnapshotContents(Path path) throws IOException {
-    this.reader = SnapshotFileReader.open(path, SnapshotFileReader.HashCheck.REQUIRED);
-    this.file = reader.bbolt();
+public interface SnapshotContents extends Closeable {
+  /** Opens a snapshot file, and verifies its checksum. */
+  static SnapshotContents open(Path file) throws IOException {
+    return new SnapshotFileContents(file);
   }
 
-  public long revision() throws IOException {
-    return SnapshotRestorer.lastRevision(file, compactRevision());
-  }
+  long revision() throws IOException;
 
   /** Returns the oldest readable revision, or -1 if the store was never compacted. */
-  public long compactRevision() throws IOException {
-    return MetaBucket.compactRevision(file);
-  }
+  long compactRevision() throws IOException;
 
   /** Returns whether all versions below the compact revision are visible at that revision. */
-  public boolean isCompactionFinished() throws IOException {
-    return MetaBucket.isCompactionFinished(file);
-  }
+  boolean isCompactionFinished() throws IOException;
 
   /** Visits the changes of a closed range of revisions in their order, with their sub-revisions. */
-  public void forEachEvent(long first, long last, ObjIntConsumer<Event> visitor)
-      throws IOException {
-    file.forEachEntry(
-        KeyBucket.NAME,
-        (key, value) -> {
-          long main = KeyBucket.mainRevision(key);
-          StoredRecord record = main < first || main > last ? null : KeyBucket.parse(key, value);
-          if (record != null) {
-            visitor.accept(toEvent(record), record.sub());
-          }
-        });
-  }
-
-  private static Event toEvent(StoredRecord record) {
-    return record.tombstone()
-        ? Event.newBuilder()
-            .setType(Event.EventType.DELETE)
-            .setKv(KeyValue.newBuilder().setKey(record.kv().getKey()).setModRevision(record.main()))
-            .build()
-        : Event.newBuilder().setKv(record.kv()).build();
-  }
+  void forEachEvent(long first, long last, ObjIntConsumer<Event> visitor) throws IOException;
 
   /** Visits the leases, with their granted TTLs. */
-  public void forEachLease(Consumer<LeaseGrantRequest> visitor) throws IOException {
-    file.forEachEntry(
-        "lease",
-        (key, value) -> {
-          LeaseRecord lease = Buckets.parse(LeaseRecord.parser(), value, "lease");
-          visitor.accept(
-              LeaseGrantRequest.newBuilder().setID(lease.getId()).setTTL(lease.getTtl()).build());
-        });
-  }
+  void forEachLease(Consumer<LeaseGrantRequest> visitor) throws IOException;
 
   /** Returns the users with their password hashes, and the roles. */
-  public StandbyCommand.Auth auth() throws IOException {
-    StandbyCommand.Auth.Builder auth = StandbyCommand.Auth.newBuilder().setRevision(1);
-    file.forEachEntry(
-        "auth",
-        (key, value) -> {
-          if (key.equals(Buckets.AUTH_ENABLED)) {
-            auth.setEnabled(value.equals(ByteString.copyFrom(new byte[] {1})));
-          } else if (key.equals(Buckets.AUTH_REVISION) && value.size() == Long.BYTES) {
-            auth.setRevision(Math.max(1, value.asReadOnlyByteBuffer().getLong()));
-          }
-        });
-    file.forEachEntry(
-        "authUsers", (key, value) -> auth.addUsers(Buckets.parse(User.parser(), value, "user")));
-    file.forEachEntry(
-        "authRoles", (key, value) -> auth.addRoles(Buckets.parse(Role.parser(), value, "role")));
-    return auth.build();
-  }
-
-  @Override
-  public void close() throws IOException {
-    reader.close();
-  }
+  StandbyCommand.Auth auth() throws IOException;
 }

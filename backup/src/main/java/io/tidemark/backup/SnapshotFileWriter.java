@@ -82,7 +82,7 @@ public final class SnapshotFileWriter {
    *     abort
    */
   public static SnapshotFileWriter measure(ReadView view, Runnable throttle) throws IOException {
-    if (Standby.load(view).isLoading()) {
+    if (Standby.read(view).load() != null) {
       throw new IOException(
           "in this state, the standby was loading a snapshot of its source, so its keys are incomplete; use an earlier or a later one");
     }

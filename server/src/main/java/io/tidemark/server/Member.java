@@ -33,9 +33,11 @@ import io.tidemark.server.service.HealthService;
 import io.tidemark.server.service.KvService;
 import io.tidemark.server.service.auth.AuthBootstrap;
 import io.tidemark.server.service.auth.AuthenticationManager;
-import io.tidemark.server.standby.StandbyService;
+import io.tidemark.server.standby.StandbyGate;
+import io.tidemark.server.standby.StandbyRpcs;
 import io.tidemark.server.transport.TransportConfig;
 import io.tidemark.server.transport.TransportServer;
+import io.tidemark.standby.StandbyService;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -163,9 +165,10 @@ public final class Member implements AutoCloseable {
     ServiceContext context = services.newContext(authManager.authenticator(), readExecutors);
     this.authorizer = context.authorizer();
     this.standby = resources.add("standby", services.newStandby(context));
-    MethodRegistry methods =
-        services.newRegistry(authorizer, readiness, standby.filter(), tracer, auditWriter);
-    standby.register(methods);
+    StandbyGate gate = new StandbyGate(context.store(), standby, context.validator());
+    MethodRegistry methods = services.newRegistry(authorizer, readiness, gate, tracer, auditWriter);
+    methods.setGate(gate);
+    new StandbyRpcs(context, standby).register(methods);
     services.register(methods, context, authManager, health, resources);
     HttpWiring http =
         new HttpWiring(

@@ -85,7 +85,7 @@ record ReplicaHealthChecks(
   }
 
   private CompletionStage<String> readUnlessLoading() {
-    return context.store().standby().isLoading()
+    return context.store().completeRevision() == 0
         ? CompletableFuture.completedFuture(EtcdError.STANDBY_LOADING.message())
         : serializableRead();
   }

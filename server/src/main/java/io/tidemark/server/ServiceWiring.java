@@ -17,13 +17,13 @@ import io.tidemark.server.logging.BoundedLogWriter;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.LearnerCallFilter;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.RequireLeaderFilter;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.request.UserClassifier;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.request.WritePipeline;
@@ -50,7 +50,7 @@ import io.tidemark.server.service.maintenance.HashRpcHandler;
 import io.tidemark.server.service.maintenance.MaintenanceService;
 import io.tidemark.server.service.maintenance.SnapshotRpcHandler;
 import io.tidemark.server.service.watch.WatchService;
-import io.tidemark.server.standby.StandbyService;
+import io.tidemark.standby.StandbyService;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.request.RequestLimits;
 import java.io.IOException;
@@ -98,7 +98,7 @@ record ServiceWiring(
         readExecutors,
         readHandler,
         new WriteHandler(
-            new WritePipeline(quota, validator, authorizer, quota),
+            new WritePipeline(raft.store(), quota, validator, authorizer, quota),
             raft.admin(),
             store,
             readHandler,
@@ -112,10 +112,15 @@ record ServiceWiring(
     StandbyService standby =
         new StandbyService(
             config,
-            raftConfig,
-            context,
             new StandbyService.Dependencies(
-                raft.reads(), raft.appliedIndex(), () -> status.readyLeaderTerm() >= 0, metrics));
+                context.store(),
+                context.proposals(),
+                raft.reads(),
+                raft.appliedIndex(),
+                () -> status.readyLeaderTerm() >= 0,
+                raftConfig.memberDirectory().resolve("standby"),
+                metrics));
+    raft.leases().lessor().setExpiryTest(standby::mayExpire);
     status.setStandbyStatus(standby::status);
     return standby;
   }
@@ -188,10 +193,10 @@ record ServiceWiring(
     health.register(methods);
 
     LeaseGrantFactory grants = new LeaseGrantFactory(raftConfig.electionTimeout());
-    LeaderLossMonitor leaderLoss =
+    StreamTerminator leaderLoss =
         resources.add(
             "leader loss monitor",
-            new LeaderLossMonitor(
+            new StreamTerminator(
                 name, raft.statusReporter()::hadLeaderRecently, raftConfig.electionTimeout()));
     WatchService watch =
         new WatchService(
@@ -202,10 +207,12 @@ record ServiceWiring(
             context.responseHeaders());
     resources.add("watch service", watch).register();
     metrics.register("tidemark_watch_send_delay_seconds", watch.sendDelaySeconds());
-    LeaderLossMonitor leaseLeaderLoss =
+    StreamTerminator leaseLeaderLoss =
         resources.add(
             "leader loss monitor of leases",
-            new LeaderLossMonitor(name, this::leasesHaveLeader, raftConfig.electionTimeout()));
+            new StreamTerminator(name, this::leasesHaveLeader, raftConfig.electionTimeout()));
+    raft.store().onFenced(leaderLoss::onFenced);
+    raft.store().onFenced(leaseLeaderLoss::onFenced);
     resources
         .add("lease service", new LeaseService(context, leaseLeaderLoss, raft.leases(), grants))
         .register(methods);

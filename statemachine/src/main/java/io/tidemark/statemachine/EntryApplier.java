@@ -125,7 +125,7 @@ public final class EntryApplier {
       this.digest = LogDigest.load(view);
       this.pendingBump = ClockBump.load(view);
       this.quotas = QuotaTable.load(view);
-      this.standby = Standby.load(view);
+      this.standby = Standby.read(view);
     }
     this.leases = LeaseTable.load(store);
     this.needsBootstrap = store.applied().equals(LogPosition.INITIAL);
@@ -229,7 +229,8 @@ public final class EntryApplier {
       QuotaTxn quotaTxn = new QuotaTxn(txn, index, quotas);
       ClusterVersionApplier versionApplier =
           new ClusterVersionApplier(txn, supportedLevels, clusterVersion);
-      StandbyApplier standbyApplier = new StandbyApplier(txn, index, leaseTxn, auth, standby);
+      StandbyApplier standbyApplier =
+          new StandbyApplier(txn, index, leaseTxn, quotaTxn, auth, standby);
       CommandApplier applier =
           new CommandApplier(
               term,
@@ -241,8 +242,9 @@ public final class EntryApplier {
               versionApplier,
               standbyApplier,
               counters);
+      StampRecorder stamps = new StampRecorder(txn, timeMillis);
       List<CommandResult> results =
-          applyCommands(txn, applier, decoded.commands(), timeMillis, revision);
+          applyCommands(txn, applier, decoded.commands(), stamps, revision);
       if (txn.revision() > revision) {
         return AppliedEntry.unchanged(id, results);
       }
@@ -250,7 +252,7 @@ public final class EntryApplier {
       txn.countProposals(results.size());
       ProposalDeduplicator.persist(txn, id, results, limits);
       removed.forEach(member -> ProposalDeduplicator.deleteMemberRows(txn, member));
-      storeDigest(txn, nextDigest);
+      storeDigest(txn, stamps.hasCopied() ? nextDigest.orderedAfter(txn.revision()) : nextDigest);
       quotaTxn.flush();
       quotaTxn.publish();
       auth.publish(authStore);
@@ -295,10 +297,9 @@ public final class EntryApplier {
       WriteTxn txn,
       CommandApplier applier,
       List<Command> commands,
-      long timeMillis,
+      StampRecorder stamps,
       long lastRevision) {
     List<CommandResult> results = new ArrayList<>(commands.size());
-    StampRecorder stamps = new StampRecorder(txn, timeMillis);
     observer.entryStarted();
     for (Command command : commands) {
       if (txn.revision() > lastRevision) {
@@ -306,7 +307,7 @@ public final class EntryApplier {
       }
       CommandResult result = applier.apply(command);
       results.add(result);
-      stamps.commandApplied(command);
+      stamps.commandApplied(command, result);
       observer.commandApplied(command, result);
     }
     stamps.flush();
@@ -366,7 +367,8 @@ public final class EntryApplier {
 
       MemberApplier members = new MemberApplier(txn);
       members.removeAllExcept(self);
-      if (bumpRevision > 0 && !standby.isActive()) { // a standby has the revisions of its source
+      if (bumpRevision > 0
+          && !(standby instanceof Standby.Active)) { // a standby has the revisions of its source
         txn.skipTo(Math.addExact(txn.revision(), bumpRevision));
         txn.compact(txn.revision());
       }

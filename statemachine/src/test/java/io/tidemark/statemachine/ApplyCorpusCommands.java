@@ -110,6 +110,7 @@ final class ApplyCorpusCommands {
           "auth", ApplyCorpusCommands::auth,
           "quotas", ApplyCorpusQuotas::quotas,
           "standby", ApplyCorpusStandby::standby,
+          "promotion", ApplyCorpusStandby::promotion,
           "cluster-version", ApplyCorpusCommands::clusterVersion);
 
   private ApplyCorpusCommands() {}

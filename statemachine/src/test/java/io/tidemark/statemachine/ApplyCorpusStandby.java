@@ -14,6 +14,9 @@ import static io.tidemark.statemachine.StandbyCommands.step;
 import com.google.protobuf.ByteString;
 import io.tidemark.api.authpb.Role;
 import io.tidemark.api.authpb.User;
+import io.tidemark.api.errors.EtcdError;
+import io.tidemark.api.etcdserverpb.AlarmRequest.AlarmAction;
+import io.tidemark.api.etcdserverpb.AuthRoleAddRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.logpb.StandbyCommand.Load;
@@ -56,6 +59,35 @@ final class ApplyCorpusStandby {
     log.accept("undo", load(8, Load.newBuilder().addEvents(put("c", 11, 2))));
     log.accept(
         "force", step(promote(0, 100).toMessage().getStandby().toBuilder().setSequence(9)), PUT);
+  }
+
+  static void promotion(ApplyCorpusSection log) {
+    log.accept("start", START, load(0, Load.newBuilder().setRevision(1).setCompactRevision(-1)));
+    log.accept(
+        "times of the source",
+        StandbyCommands.stamped(follow(1, put("a", 2, 1), put("a", 3, 2)), 3, 3, 1000));
+    log.accept(
+        "quotas", StandbyCommands.quotas("/a/", "/b/"), StandbyCommands.quotas("/b/c/", "/d/"));
+    log.accept("a fence of its own standby", StandbyCommands.fence(AlarmAction.ACTIVATE));
+    log.reject(
+        "behind the fence", EtcdError.CORRUPT, StandbyCommands.begin(0), follow(2, put("a", 4, 3)));
+    log.accept("lift", StandbyCommands.ABORT, StandbyCommands.fence(AlarmAction.DEACTIVATE));
+    log.accept("begin and abort", StandbyCommands.begin(1), StandbyCommands.ABORT);
+    log.reject(
+        "void",
+        STANDBY_CHANGED,
+        StandbyCommands.begin(1),
+        StandbyCommands.promoteAttempt(3, 2),
+        promote(3, 0));
+    log.accept("promote", StandbyCommands.begin(3), StandbyCommands.promoteAttempt(3, 4), PUT);
+    log.reject("too late", NOT_STANDBY, StandbyCommands.ABORT);
+    log.accept("guard", START, step(StandbyCommand.newBuilder().setHalt("replaced")));
+    log.reject("no guard", NOT_STANDBY, START);
+    log.accept("a fence", StandbyCommands.fence(AlarmAction.ACTIVATE));
+    log.reject(
+        "users behind the fence",
+        EtcdError.CORRUPT,
+        Command.of(m -> m.setRoleAdd(AuthRoleAddRequest.newBuilder().setName("r"))));
   }
 
   private static Command users(long revision, String name) {

@@ -9,12 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.CompactionRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.logpb.SetQuotaCommand;
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
@@ -24,6 +24,10 @@ import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.stamp.RevisionSearch;
+import io.tidemark.statemachine.stamp.RevisionStamp;
+import io.tidemark.statemachine.stamp.StampTable;
+import io.tidemark.statemachine.standby.Standby;
 import io.tidemark.statemachine.testing.TestAuthCommands;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +44,7 @@ final class StandbyApplyTest {
   }
 
   private long sequence() {
-    return fixture.stateMachine().standby().row().getSequence();
+    return ((Standby.Copy) fixture.stateMachine().standby()).progress().sequence();
   }
 
   private Command follow(Event... events) {
@@ -135,10 +139,10 @@ final class StandbyApplyTest {
 
     try (ReadView partial = fixture.store().view()) {
       succeed(load(StandbyCommand.Load.newBuilder().setRevision(12).setCompactRevision(10)));
-      assertFalse(fixture.stateMachine().standby().isComplete(partial));
+      assertEquals(new Standby.LoadPosition(2, 9, 1, 0), Standby.read(partial).load());
     }
     try (ReadView view = fixture.store().view()) {
-      assertTrue(fixture.stateMachine().standby().isComplete(view));
+      assertInstanceOf(Standby.Following.class, Standby.read(view));
       assertEquals(List.of(12L, 10L), List.of(view.revision(), view.compactRevision()));
       assertEquals(3, view.count(KeyRange.ALL, 0));
     }
@@ -154,6 +158,63 @@ final class StandbyApplyTest {
     assertEquals(EtcdError.STANDBY_CHANGED, fixture.applyExpectingError(follow(put("a", 2, 1))));
     assertEquals(EtcdError.STANDBY_CHANGED, fixture.applyExpectingError(promote(1, 0)));
     assertEquals(50, succeed(promote(0, 50)).compactRevision());
+  }
+
+  @Test
+  void anAbortVoidsEveryEntryOfTheAttemptsBeforeIt() {
+    startFollowing();
+    succeed(StandbyCommands.begin(0));
+    succeed(StandbyCommands.ABORT);
+    fixture.reopen();
+    for (Command late :
+        List.of(
+            StandbyCommands.begin(0),
+            StandbyCommands.begin(1),
+            StandbyCommands.promoteAttempt(1, 1),
+            promote(1, 0),
+            promote(0, 50))) {
+      assertEquals(EtcdError.STANDBY_CHANGED, fixture.applyExpectingError(late));
+    }
+    succeed(StandbyCommands.begin(2));
+    succeed(StandbyCommands.promoteAttempt(1, 3));
+    assertEquals(EtcdError.NOT_STANDBY, fixture.applyExpectingError(StandbyCommands.ABORT));
+    succeed(PUT);
+  }
+
+  @Test
+  void aQuotaOfTheStandbyStaysUntilTheSourceChangesItsPrefix() {
+    startFollowing();
+    for (String prefix : List.of("/own/", "/shared/")) {
+      SetQuotaCommand.Builder quota =
+          SetQuotaCommand.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setMaxKeys(9);
+      succeed(Command.of(m -> m.setSetQuota(quota)));
+    }
+    succeed(StandbyCommands.quotas("/gone/", "/kept/"));
+    succeed(StandbyCommands.quotas("/kept/", "/shared/part/"));
+    assertEquals(
+        List.of("/kept/ 5", "/own/ 9", "/shared/part/ 5"),
+        fixture.stateMachine().quotas().all().stream()
+            .map(quota -> quota.prefix().toStringUtf8() + " " + quota.maxKeys())
+            .toList());
+  }
+
+  @Test
+  void aTimeIsFoundAmongCopiedTimesThatGoBack() {
+    startFollowing();
+    long[] times = {10_000, 20_000, 900_000_000, 30_000, 40_000};
+    for (int i = 0; i < times.length; i++) {
+      succeed(StandbyCommands.stamped(follow(put("a", i + 2, i + 1)), i + 2, i + 2, times[i]));
+    }
+    succeed(StandbyCommands.stamped(follow(put("a", 7, 6), put("a", 8, 7)), 8, 8, 60_000));
+    try (ReadView view = fixture.store().view()) {
+      assertEquals(new RevisionStamp(3, 3, 20_000, "ann", false), StampTable.find(view, 3));
+      assertEquals(
+          new RevisionSearch.Result(5, null),
+          new RevisionSearch(35_000, 70_000).advance(view, 100));
+      assertEquals(
+          new RevisionSearch.Result(0, null),
+          new RevisionSearch(50_000, 70_000).advance(view, 100));
+    }
   }
 
   @Test

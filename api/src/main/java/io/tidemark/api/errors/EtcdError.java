@@ -155,7 +155,11 @@ public enum EtcdError {
       81, Code.UNAVAILABLE, "etcdserver: this standby is loading a snapshot of its source"),
   NOT_STANDBY(82, Code.FAILED_PRECONDITION, "etcdserver: this cluster is not a standby"),
   STANDBY_CHANGED(
-      83, Code.FAILED_PRECONDITION, "etcdserver: the standby has changed meanwhile; try again");
+      83, Code.FAILED_PRECONDITION, "etcdserver: the standby has changed meanwhile; try again"),
+  FENCED(
+      84,
+      Code.UNAVAILABLE,
+      "etcdserver: this cluster is fenced, because its standby is taking over; connect to the standby");
 
   private static final Map<Integer, EtcdError> BY_ID =
       Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(EtcdError::id, error -> error));

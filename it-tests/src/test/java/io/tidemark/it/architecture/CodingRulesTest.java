@@ -88,7 +88,8 @@ final class CodingRulesTest {
   static final ArchRule THREADS_COME_FROM_ONE_FACTORY =
       noClasses()
           .that()
-          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
+          .resideInAnyPackage(
+              "io.tidemark.[mvcc|watch|statemachine|raftcore|member|standby|server]..")
           .and()
           .doNotHaveFullyQualifiedName("io.tidemark.server.Main")
           .should()
@@ -103,7 +104,8 @@ final class CodingRulesTest {
   static final ArchRule A_RUNNING_MEMBER_LOOKS_UP_NAMES_IN_ONE_PLACE =
       noClasses()
           .that()
-          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
+          .resideInAnyPackage(
+              "io.tidemark.[mvcc|watch|statemachine|raftcore|member|standby|server]..")
           .and()
           .haveNameNotMatching(
               ".*[.](PeerNameResolver|BootstrapServer|InitialClusterClient|EtcdChannel|PeerServer|StorageOpener"
@@ -121,7 +123,8 @@ final class CodingRulesTest {
   static final ArchRule STANDARD_STREAMS_ARE_WRITTEN_THROUGH_A_QUEUE =
       noClasses()
           .that()
-          .resideInAnyPackage("io.tidemark.[mvcc|watch|statemachine|raftcore|member|server]..")
+          .resideInAnyPackage(
+              "io.tidemark.[mvcc|watch|statemachine|raftcore|member|standby|server]..")
           .and()
           .haveNameNotMatching(".*[.](LoggingConfigurator|AuditLogFile)")
           .should()
@@ -184,6 +187,19 @@ final class CodingRulesTest {
                   .or(
                       nameMatching(
                           "java[.].*[.](System|Thread|Clock|Instant|(Splittable)?Random)")))
+          .because("a simulation must be able to repeat every step");
+
+  @ArchTest
+  static final ArchRule A_STANDBY_DECIDES_WITHOUT_A_CLOCK_OR_A_THREAD =
+      noClasses()
+          .that()
+          .resideInAPackage("io.tidemark.standby.[cluster|copy|promotion]")
+          .should()
+          .callMethodWhere(
+              target(nameMatching("nanoTime|currentTimeMillis"))
+                  .and(target(owner(equivalentTo(System.class)))))
+          .orShould()
+          .dependOnClassesThat(nameMatching("java[.].*(Random|Executor|Future)"))
           .because("a simulation must be able to repeat every step");
 
   @ArchTest

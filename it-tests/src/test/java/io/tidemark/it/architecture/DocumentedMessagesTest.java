@@ -30,6 +30,7 @@ final class DocumentedMessagesTest {
           "mvcc",
           "raft-core",
           "server",
+          "standby",
           "statemachine",
           "watch");
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`]+)`");

@@ -77,9 +77,24 @@ final class ModuleDependenciesTest {
       dependsOnlyOn("backups3", "backup.storage", "clusterconfig.tls");
 
   @ArchTest
+  static final ArchRule STANDBY_DEPENDENCIES =
+      dependsOnlyOn(
+          "standby",
+          "backup",
+          "member",
+          "raftcore",
+          "statemachine",
+          "watch.history",
+          "clusterconfig",
+          "mvcc",
+          "api",
+          "common");
+
+  @ArchTest
   static final ArchRule SERVER_DEPENDENCIES =
       dependsOnlyOn(
           "server",
+          "standby",
           "values",
           "backup",
           "member",
@@ -112,6 +127,7 @@ final class ModuleDependenciesTest {
           "common",
           "backup",
           "member.datadir",
+          "standby.cluster",
           "clusterconfig",
           "mvcc.model");
 
@@ -172,7 +188,7 @@ final class ModuleDependenciesTest {
           .that(
               not(
                   resideInAnyPackage(
-                      "io.tidemark.[raftcore|member|server]..",
+                      "io.tidemark.[raftcore|member|standby|server]..",
                       "io.tidemark.common.[metrics|net]")))
           .should()
           .dependOnClassesThat(resideInAnyPackage("com.codahale..", "io.tidemark.common.metrics"))

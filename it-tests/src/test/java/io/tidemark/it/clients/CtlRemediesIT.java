@@ -87,7 +87,7 @@ class CtlRemediesIT {
           tidemarkctl history key --limit=1 ¦ raise --limit to see them ¦ tidemarkctl history key --limit=2 ¦ - old. +[+] value.*created +"key". +[+] old
           tidemarkctl revert key ¦ a positive --from-revision, --to-revision or --revision ¦ tidemarkctl revert key --to-revision=2 --dry-run ¦ ^update "key". +- value. +[+] old
           tidemarkctl member retain http://127.0.0.1:1 ¦ see `member list` ¦ tidemarkctl member retain $(tidemarkctl member list | cut -d, -f4) && tidemarkctl member list ¦ started, m0
-          tidemarkctl downgrade ¦ validate, enable or cancel ¦ tidemarkctl downgrade validate 0.6 ¦ validate success
+          tidemarkctl downgrade ¦ validate, enable or cancel ¦ tidemarkctl downgrade validate 0.7 ¦ validate success
           tidemarkctl snapshot save saved.db --data-dir=m0 ¦ use --endpoints instead of --data-dir ¦ unset TIDEMARKCTL_ENDPOINTS; tidemarkctl snapshot save saved.db --endpoints=$AT ¦ Snapshot saved
           tidemarkctl snapshot restore first.db --data-dir=archive ¦ give another directory ¦ tidemarkctl snapshot restore first.db --data-dir=another && ls another/member ¦ metadata
           tidemarkctl snapshot restore first.db --bump-revision=9 ¦ missing [mark-compacted] ¦ tidemarkctl snapshot restore first.db --bump-revision=9 --mark-compacted && ls default.etcd/member ¦ metadata
@@ -96,7 +96,7 @@ class CtlRemediesIT {
           etcdutl defrag --data-dir=m0/member ¦ check --data-dir ¦ etcdutl defrag --data-dir=m0 2>&1 ¦ Nothing was changed
           etcdutl defrag --data-dir=m0 ¦ and 'etcdctl defrag' waits for that ¦ etcdctl defrag ¦ Finished defragmenting
           etcdutl hashkv ¦ run 'etcdctl endpoint hashkv' against a running member ¦ etcdctl endpoint hashkv -w json ¦ "hash":\\d+
-          etcdutl migrate ¦ run 'etcdctl downgrade enable' ¦ etcdctl downgrade enable 0.6 && etcdctl downgrade cancel ¦ enable success
+          etcdutl migrate ¦ run 'etcdctl downgrade enable' ¦ etcdctl downgrade enable 0.7 && etcdctl downgrade cancel ¦ enable success
           etcdutl completion fish ¦ --help lists the commands and options ¦ etcdutl --help ¦ snapshot
           """)
   void theRemedyWorks(String command, String remedy, String corrected, String output) {

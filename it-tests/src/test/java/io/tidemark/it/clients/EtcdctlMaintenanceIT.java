@@ -177,7 +177,7 @@ class EtcdctlMaintenanceIT {
   void tidemarkctlValidatesDowngrade() {
     assertPrints(
         "Downgrade validate success, cluster version 3.7\n",
-        tidemarkctl(0, "downgrade", "validate", "0.6"));
+        tidemarkctl(0, "downgrade", "validate", "0.7"));
     Result wrong = tidemarkctl(0, "downgrade", "validate", "3.1").run(TIMEOUT);
     assertEquals(1, wrong.exitCode(), wrong::describe);
     assertTrue(

@@ -352,14 +352,14 @@ class GatewayIT {
     assertSameResponse(200, path, "{'action':'CANCEL'}");
     // The valid targets are each product's own releases, so only Tidemark is checked from here on.
     assertEquals(400, fetchJson(tidemark, path, "{'action':'ENABLE','version':'3.6'}").status());
-    assertEquals(200, fetchJson(tidemark, path, "{'action':'ENABLE','version':'0.6.0'}").status());
-    JsonResponse again = fetchJson(tidemark, path, "{'action':'ENABLE','version':'0.6'}");
+    assertEquals(200, fetchJson(tidemark, path, "{'action':'ENABLE','version':'0.7.0'}").status());
+    JsonResponse again = fetchJson(tidemark, path, "{'action':'ENABLE','version':'0.7'}");
     assertEquals(400, again.status());
     assertEquals(
         "etcdserver: cluster has a downgrade job in progress",
         again.body().getAsJsonObject().get("message").getAsString());
     assertEquals(200, fetchJson(tidemark, path, "{'action':'CANCEL'}").status());
-    assertEquals(200, fetchJson(tidemark, path, "{'action':'VALIDATE','version':'0.6'}").status());
+    assertEquals(200, fetchJson(tidemark, path, "{'action':'VALIDATE','version':'0.7'}").status());
   }
 
   /** Checks only the framing of the snapshot stream, because the two files differ. */

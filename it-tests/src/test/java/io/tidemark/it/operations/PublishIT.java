@@ -41,6 +41,7 @@ class PublishIT {
           "tidemark-ratis",
           "tidemark-server",
           "tidemark-spring-boot-starter",
+          "tidemark-standby",
           "tidemark-statemachine",
           "tidemark-testkit",
           "tidemark-testkit-compat",

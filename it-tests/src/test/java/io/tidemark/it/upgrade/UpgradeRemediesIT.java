@@ -34,8 +34,8 @@ class UpgradeRemediesIT {
     awaitLog(cluster.member(0), "raised the feature level");
     cluster.client(0).put("key", "value").orThrow();
     assertFails(
-        ctl(cluster, 0, "downgrade enable 0.6"),
-        "save a snapshot and restore it with Tidemark 0.6 instead");
+        ctl(cluster, 0, "downgrade enable 0.7"),
+        "save a snapshot and restore it with Tidemark 0.7 instead");
     cluster.kill(0);
     Build.current().install(cluster.member(0));
     failToStart(
@@ -53,8 +53,8 @@ class UpgradeRemediesIT {
     ProcessCluster cluster = startWithKey(clusters, ClusterSpec.of(1));
     assertFails(
         ctl(cluster, 0, "downgrade enable 3.6"),
-        "give a Tidemark release such as 0.6, or move to etcd by restoring a snapshot");
-    assertSucceeds(ctl(cluster, 0, "downgrade enable 0.6"));
+        "give a Tidemark release such as 0.7, or move to etcd by restoring a snapshot");
+    assertSucceeds(ctl(cluster, 0, "downgrade enable 0.7"));
     Path backup = cluster.directory().resolve("backup.db");
     assertSucceeds(ctl(cluster, 0, "snapshot save " + backup));
     assertHasKey(clusters.start(ClusterSpec.of(1, Product.ETCD).restoredFrom(backup)).client(0));

@@ -107,7 +107,7 @@ public final class MemberStateMachine implements ReplicatedStateMachine {
     // Copying and loading a store takes any time, but uses the processor unless the disk stalls.
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     long thread = Thread.currentThread().threadId();
-    if (store.standby().isActive()) {
+    if (store.isStandby()) {
       watched.hold(); // the snapshot may be from the middle of a load
     }
     store

@@ -39,7 +39,7 @@ public final class WatchedHistory implements HistorySource, AutoCloseable {
 
   /** Holds a state exactly while the store is loading. Returns whether one has been released. */
   boolean update() {
-    if (store.standby().isLoading()) {
+    if (store.completeRevision() == 0) {
       hold();
       return false;
     }
@@ -57,7 +57,8 @@ public final class WatchedHistory implements HistorySource, AutoCloseable {
    * @param compacting a view of the store after the entry, which has not returned yet
    */
   public boolean mayRetain(ReadView compacting) {
-    return !store.standby().isActive() || (!isHeld() && Standby.load(compacting).isActive());
+    return !(store.standby() instanceof Standby.Active)
+        || (!isHeld() && Standby.read(compacting) instanceof Standby.Active);
   }
 
   private synchronized boolean release() {
@@ -79,12 +80,11 @@ public final class WatchedHistory implements HistorySource, AutoCloseable {
         }
         checkState(!closed, "the store is closed");
       }
-      ReadView latest = store.view();
-      if (store.standby().isComplete(latest)) {
+      ReadView latest = store.completeView();
+      if (latest != null) {
         return latest;
       }
-      latest.close(); // a load has begun or ended meanwhile
-      Thread.yield();
+      Thread.yield(); // a load has just begun
     }
   }
 

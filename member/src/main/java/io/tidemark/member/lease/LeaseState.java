@@ -1,5 +1,6 @@
 package io.tidemark.member.lease;
 
+import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseTable;
 
 /** Read access to the applied lease state. Thread-safe. */
@@ -15,4 +16,10 @@ public interface LeaseState {
 
   /** Returns whether the leases are those of another cluster, whose clock decides on them. */
   boolean isStandby();
+
+  /** Returns whether a standby is taking over the leases, so that no renewal here may succeed. */
+  boolean isFenced();
+
+  /** Returns whether a lease comes from a source on which a client may still be renewing it. */
+  boolean isCopied(Lease lease);
 }

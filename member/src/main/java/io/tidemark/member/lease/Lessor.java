@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -93,6 +94,7 @@ public final class Lessor {
   /** Null unless this member is the leader. */
   private volatile @Nullable Leadership leadership;
 
+  private volatile BiPredicate<Long, Lease> mayExpireCopied = (_, _) -> false;
   private long sequence;
 
   // The last term that this member has seen, when it first did, and how long the two before lasted.
@@ -126,6 +128,14 @@ public final class Lessor {
     this.executor = executor;
     this.metrics = metrics;
     this.seenTermNanos = nanoClock.getAsLong();
+  }
+
+  /**
+   * Sets the test that a {@linkplain LeaseState#isCopied copied} lease must pass to expire. Until
+   * then, no such lease does. The test runs on the lease thread, and must not block.
+   */
+  public void setExpiryTest(BiPredicate<Long, Lease> test) {
+    mayExpireCopied = test;
   }
 
   /** Serves a request. The future has an empty response if this member is not the leader. */
@@ -281,7 +291,7 @@ public final class Lessor {
 
     private LeaseRenewResponse respond(LeaseRenewRequest request, long readIndex) {
       LeaseRenewResponse.Builder response = LeaseRenewResponse.newBuilder();
-      if (currentLeadership() != this) {
+      if (currentLeadership() != this || (state.isFenced() && !request.getReadOnly())) {
         return response.build();
       }
       response.setReadIndex(readIndex).setAppliedIndex(log.appliedIndex());
@@ -400,6 +410,10 @@ public final class Lessor {
       long now = deadlines.now();
       if (lease == null) {
         return true;
+      } else if (now >= expiresAt(id, lease)
+          && state.isCopied(lease)
+          && !mayExpireCopied.test(id, lease)) {
+        queue.add(now + RESPONSE_MILLIS, id);
       } else if (now >= expiresAt(id, lease)) {
         proposal.expiries.add(
             ExpireLeaseRequest.newBuilder()

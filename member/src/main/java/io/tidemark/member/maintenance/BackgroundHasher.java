@@ -7,7 +7,6 @@ import io.tidemark.api.peerpb.PeerHashKvResponse.State;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.mvcc.history.KvHash;
 import io.tidemark.mvcc.history.KvHashCursor;
-import io.tidemark.statemachine.standby.Standby;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
@@ -38,7 +37,7 @@ public final class BackgroundHasher implements AutoCloseable {
    */
   private static final int PAUSE_TO_WORK_RATIO = 4;
 
-  private final Supplier<ReadView> views;
+  private final Supplier<@Nullable ReadView> views;
   private final ScheduledExecutorService executor;
   private final Consumer<RuntimeException> errorHandler;
   private final Object lock = new Object();
@@ -60,7 +59,7 @@ public final class BackgroundHasher implements AutoCloseable {
    * @param errorHandler notified if reading the store fails
    */
   public BackgroundHasher(
-      Supplier<ReadView> views,
+      Supplier<@Nullable ReadView> views,
       ScheduledExecutorService executor,
       Consumer<RuntimeException> errorHandler) {
     this.views = views;
@@ -110,12 +109,14 @@ public final class BackgroundHasher implements AutoCloseable {
 
   private PeerHashKvResponse startHashing(PeerHashKvRequest request) {
     try (ReadView view = views.get()) {
+      if (view == null) {
+        return BEHIND;
+      }
       if (view.compactRevision() > request.getCompactRevision()) {
         return UNAVAILABLE;
       }
       if (view.revision() < request.getRevision()
-          || view.compactRevision() < request.getCompactRevision()
-          || Standby.load(view).isLoading()) {
+          || view.compactRevision() < request.getCompactRevision()) {
         return BEHIND;
       }
       KvHashCursor cursor = view.hashCursor(request.getRevision());

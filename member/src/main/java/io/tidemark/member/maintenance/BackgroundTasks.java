@@ -86,7 +86,7 @@ public final class BackgroundTasks implements AutoCloseable {
     this.proposer = proposer;
     this.rpc = context.rpc();
     this.executors = context.executors();
-    this.hasher = new BackgroundHasher(replica::view, executors.hash, errorHandler);
+    this.hasher = new BackgroundHasher(replica::completeView, executors.hash, errorHandler);
     this.joinCoordinator =
         new JoinCoordinator(
             config.memberId(),

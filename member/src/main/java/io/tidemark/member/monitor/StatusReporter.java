@@ -273,6 +273,7 @@ public final class StatusReporter {
     backupStatus.get().ifPresent(builder::setBackup);
     standbyStatus.get().ifPresent(builder::setStandby);
     return builder
+        .setFenced(replica.alarms().isFenced())
         .setMemberId(status.memberId())
         .setLeaderId(status.leaderId())
         .setTerm(status.term())

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.tidemark.api.etcdserverpb.AlarmMember;
 import io.tidemark.api.etcdserverpb.AlarmType;
 import io.tidemark.api.etcdserverpb.Member;
+import io.tidemark.api.logpb.PromotionRecord;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.concurrent.Futures;
 import io.tidemark.common.log.LogPosition;
@@ -34,6 +35,7 @@ import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ClusterVersion;
 import io.tidemark.statemachine.feature.SupportedLevels;
 import io.tidemark.statemachine.kv.KvCounters;
+import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseTable;
 import io.tidemark.statemachine.quota.QuotaTable;
 import io.tidemark.statemachine.standby.Standby;
@@ -44,9 +46,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -75,6 +79,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
       new CommandReporter(
           new OperationHistograms((op, success) -> applyDurations.labels(op, success, "v3")));
   private Consumer<MvccStore> storeInitializer = opened -> {};
+  private final List<Runnable> fenceListeners = new CopyOnWriteArrayList<>();
   private volatile MvccStore store;
   private volatile EntryApplier stateMachine;
   private volatile List<Member> members = List.of();
@@ -120,7 +125,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     ClusterVersion versionBefore = clusterVersion();
     AppliedEntry applied = stateMachine.apply(term, index, entry);
     logVersionChanges(versionBefore);
-    logAlarmChanges(before);
+    reportAlarmChanges(before);
     if (applied.membersChanged()) {
       loadMembers();
     }
@@ -175,7 +180,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     }
   }
 
-  private void logAlarmChanges(ActiveAlarms before) {
+  private void reportAlarmChanges(ActiveAlarms before) {
     ActiveAlarms after = alarms();
     if (after.equals(before)) {
       return;
@@ -184,6 +189,9 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
     Set<AlarmMember> is = new LinkedHashSet<>(after.all());
     Sets.difference(is, was).forEach(alarm -> logAlarm("alarm raised", alarm));
     Sets.difference(was, is).forEach(alarm -> logAlarm("alarm disarmed", alarm));
+    if (after.isFenced()) {
+      fenceListeners.forEach(Runnable::run);
+    }
   }
 
   private static void logAlarm(String message, AlarmMember alarm) {
@@ -256,7 +264,7 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
         .addKeyValue("size-bytes", SnapshotStorage.directorySize(snapshot))
         .addKeyValue("took", GoDuration.formatMillis(System.nanoTime() - startNanos))
         .log("applied snapshot");
-    logAlarmChanges(alarmsBefore);
+    reportAlarmChanges(alarmsBefore);
     logVersionChanges(versionBefore);
     if (applied().index() < index) {
       throw new IllegalStateException(
@@ -291,7 +299,24 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
 
   @Override
   public boolean isStandby() {
-    return standby().isActive();
+    return standby() instanceof Standby.Active;
+  }
+
+  @Override
+  public boolean isFenced() {
+    return alarms().isFenced();
+  }
+
+  @Override
+  public boolean isCopied(Lease lease) {
+    return standby() instanceof Standby.Promoted(var _, PromotionRecord promotion)
+        && promotion.getGuarded()
+        && lease.grantIndex() <= promotion.getIndex();
+  }
+
+  @Override
+  public void onFenced(Runnable listener) {
+    fenceListeners.add(listener);
   }
 
   @Override
@@ -317,6 +342,30 @@ public final class LocalReplica implements LocalStore, CheckpointSource, LeaseSt
   @Override
   public ReadView view() {
     return openView(MvccStore::view);
+  }
+
+  @Override
+  public @Nullable ReadView completeView() {
+    while (true) {
+      ReadView view = view();
+      // The state is read second. A load hides the store one entry before it changes a key.
+      Standby standby = standby();
+      if (!(standby instanceof Standby.Copy copy)
+          || (copy.load() == null && view.applied().index() >= copy.progress().loadedIndex())) {
+        return view;
+      }
+      view.close();
+      if (standby.load() != null) {
+        return null;
+      }
+      Thread.yield(); // a load has just ended
+    }
+  }
+
+  @Override
+  public long completeRevision() {
+    long revision = revision();
+    return standby().load() == null ? revision : 0;
   }
 
   @Override

@@ -14,12 +14,25 @@ import io.tidemark.statemachine.standby.Standby;
 import io.tidemark.watch.history.HistorySource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Read access to the state that this member has applied. It stays valid when a snapshot replaces
  * the store. Thread-safe; only {@link #storageStats} blocks.
  */
 public interface LocalStore extends HistorySource {
+  /**
+   * Opens a view whose keys may be shown, or returns null while a standby loads a snapshot. A plain
+   * {@link #view} can then have gaps and parts of revisions, so it serves only the other tables.
+   */
+  @Nullable ReadView completeView();
+
+  /** Returns the revision that a {@link #completeView} would have now, or 0 if there is none. */
+  long completeRevision();
+
+  /** Runs a listener on the apply thread whenever a standby fences this cluster. */
+  void onFenced(Runnable listener);
+
   /** Returns the logical size of the store in bytes. */
   long logicalBytes();
 

@@ -23,7 +23,9 @@ import io.tidemark.statemachine.command.BatchId;
 import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.command.EntryCodec;
+import io.tidemark.statemachine.lease.Lease;
 import io.tidemark.statemachine.lease.LeaseTable;
+import io.tidemark.statemachine.standby.Standby;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -38,6 +40,8 @@ import java.util.concurrent.TimeUnit;
  * test controls.
  */
 final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoCloseable {
+  boolean fenced;
+  boolean copied;
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   final Deque<SubmittedEntry> submitted = new ArrayDeque<>();
@@ -249,8 +253,18 @@ final class LessorHarness implements LeaderLog, LeaseExecutor, LeaseState, AutoC
   }
 
   @Override
+  public boolean isFenced() {
+    return fenced;
+  }
+
+  @Override
+  public boolean isCopied(Lease lease) {
+    return copied;
+  }
+
+  @Override
   public boolean isStandby() {
-    return stateMachine.standby().isActive();
+    return stateMachine.standby() instanceof Standby.Active;
   }
 
   /** Activates or deactivates an alarm. */

@@ -150,8 +150,9 @@ final class PointReadBatcher {
     List<Runnable> sends = new ArrayList<>(batch.size());
     int next = 0;
     AuthState authState = viewAuthorizer.authorizer().authState();
-    try (ReadView view = viewAuthorizer.store().view()) {
-      while (next < batch.size()
+    try (ReadView view = viewAuthorizer.store().completeView()) {
+      while (view != null
+          && next < batch.size()
           && (next == 0 || System.nanoTime() - startNanos < MAX_BATCH_NANOS)) {
         PointRead read = batch.get(next++);
         ReadCall.runOrFail(read.responder, () -> readInBatch(read, view, authState, sends));

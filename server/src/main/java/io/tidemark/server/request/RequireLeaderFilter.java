@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects calls with {@code hasleader} metadata while this member has no leader. As in etcd's
- * interceptors, this applies to every RPC and precedes its other checks. {@link LeaderLossMonitor}
+ * interceptors, this applies to every RPC and precedes its other checks. {@link StreamTerminator}
  * ends the streams that are already open.
  *
  * <p>The leaderless gap during a leadership transfer is ignored. Clients of a stopping leader

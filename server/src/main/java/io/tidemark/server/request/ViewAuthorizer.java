@@ -36,7 +36,13 @@ record ViewAuthorizer(LocalStore store, Authorizer authorizer) {
     long startNanos = System.nanoTime();
     do {
       AuthState before = authorizer.authState();
-      ReadView view = store.view();
+      // A read that any user may make, such as the list of members, reads no key.
+      ReadView view =
+          required.equals(RequiredPermission.AUTHENTICATED) ? store.view() : store.completeView();
+      if (view == null) {
+        onRejected.accept(EtcdError.STANDBY_LOADING);
+        return null;
+      }
       AuthorizationResult authorization = authorize(required, responder, view);
       boolean consistent = isConsistent(authorization, before, view);
       EtcdError rejection = authorization.rejection();
@@ -55,17 +61,8 @@ record ViewAuthorizer(LocalStore store, Authorizer authorizer) {
   }
 
   AuthorizationResult authorize(RequiredPermission required, Responder responder, ReadView view) {
-    AuthorizationResult result =
-        authorizer.authorize(
-            responder.headers(), responder.attributes(), required, LeaseReader.keyLookup(view));
-    // A read that any user may make, such as the list of members, reads no key.
-    boolean hidden =
-        !store.standby().isComplete(view)
-            && result.rejection() == null
-            && !required.equals(RequiredPermission.AUTHENTICATED);
-    return hidden
-        ? new AuthorizationResult(result.state(), result.authInfo(), EtcdError.STANDBY_LOADING)
-        : result;
+    return authorizer.authorize(
+        responder.headers(), responder.attributes(), required, LeaseReader.keyLookup(view));
   }
 
   /**

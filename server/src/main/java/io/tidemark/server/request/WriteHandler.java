@@ -20,6 +20,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.kv.WriteResponse;
 import io.tidemark.statemachine.quota.QuotaRejection;
+import io.tidemark.statemachine.standby.Standby;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -180,7 +181,8 @@ public record WriteHandler(
 
   private void write(
       Command command, Responder responder, Consumer<CommandResult.Success> onSuccess) {
-    pipeline.write(command, responder, new Responding(responder, onSuccess, responder::fail));
+    pipeline.write(
+        command, responder, new Responding(store, responder, onSuccess, responder::fail));
   }
 
   /**
@@ -195,7 +197,9 @@ public record WriteHandler(
       UnaryOperator<ByteString> mapResponse,
       Consumer<EtcdError> onRejected) {
     pipeline.writeUnchecked(
-        command, responder, new Responding(responder, sender(responder, mapResponse), onRejected));
+        command,
+        responder,
+        new Responding(store, responder, sender(responder, mapResponse), onRejected));
   }
 
   private Consumer<CommandResult.Success> sender(
@@ -205,6 +209,7 @@ public record WriteHandler(
   }
 
   private record Responding(
+      LocalStore store,
       Responder responder,
       Consumer<CommandResult.Success> onSuccess,
       Consumer<EtcdError> onRejected)
@@ -229,6 +234,15 @@ public record WriteHandler(
                     RpcStatus.of(rejection.error()).withDescription(rejection.message()));
           }
         }
+        case ProposalResult.NotStarted(EtcdError error)
+            when error == EtcdError.STANDBY && store.standby() instanceof Standby.Copy standby ->
+            responder.fail(
+                error,
+                RpcStatus.of(error)
+                    .withDescription(
+                        error.message()
+                            + "; send them to its source, "
+                            + standby.progress().source().getUrls()));
         case ProposalResult.NotStarted(EtcdError error) -> responder.fail(error);
         case ProposalResult.Unknown(EtcdError error) -> responder.fail(error);
       }

@@ -4,6 +4,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.member.propose.ProposalResult;
 import io.tidemark.member.propose.Proposals;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.statemachine.auth.AuthInfo;
@@ -15,14 +16,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The steps of every write that a client asks for, whether directly or through a lock or an
- * election: the storage quota, validation, authorization and the proposal. Compare etcd's {@code
- * processInternalRaftRequestOnce}.
+ * election: whether the cluster is a standby, the storage quota, validation, authorization and the
+ * proposal. Compare etcd's {@code processInternalRaftRequestOnce}.
  *
  * <p>The end of a call drops its command if that is still queued; afterwards it only discards the
  * result. Thread-safe; no method blocks.
  */
 public record WritePipeline(
-    BackendQuota quota, AdmissionValidator validator, Authorizer authorizer, Proposals proposals) {
+    LocalStore store,
+    BackendQuota quota,
+    AdmissionValidator validator,
+    Authorizer authorizer,
+    Proposals proposals) {
   /** Follows one write. */
   public interface Listener {
     /**
@@ -39,6 +44,10 @@ public record WritePipeline(
   /** Checks a command with the credentials of a call, and proposes it. */
   public void write(Command command, Responder call, Listener listener) {
     Consumer<EtcdError> refuse = error -> listener.onResult(new ProposalResult.NotStarted(error));
+    if (store.standby().rejects(command.kind())) {
+      refuse.accept(EtcdError.STANDBY);
+      return;
+    }
     boolean fits = quota.fits(command);
     if (!fits && quota.isAlarmActive()) {
       quota.reject(command, refuse);

@@ -6,58 +6,49 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.LeaseGrpc;
+import io.tidemark.api.etcdserverpb.LeaseLeasesRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
 import io.tidemark.api.etcdserverpb.RangeRequest;
-import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
+import io.tidemark.api.v3electionpb.LeaderRequest;
+import io.tidemark.member.store.LocalStore;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallFilter;
 import io.tidemark.server.rpc.RequestGate;
 import io.tidemark.server.rpc.RequestHandler;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.rpc.RpcStatus;
+import io.tidemark.standby.StandbyService;
+import io.tidemark.standby.grpc.StandbyCalls;
 import io.tidemark.statemachine.request.AdmissionValidator;
 import io.tidemark.statemachine.standby.Standby;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * On a standby, rejects writes, and makes linearizable reads wait for the source. Apply rejects the
- * writes too; here they stay out of the log, and their error names the source. Thread-safe.
+ * On a standby, makes linearizable reads wait for the source. On a cluster that its standby has
+ * fenced, rejects what would tell a client that its keys or leases are still here. The {@code
+ * WritePipeline} and apply reject the writes of both. Thread-safe.
  */
-record StandbyGate(LocalCluster local, SourceMonitor monitor, AdmissionValidator validator)
+public record StandbyGate(LocalStore store, StandbyService standby, AdmissionValidator validator)
     implements RequestGate, CallFilter {
-  /** The Lock and Election services are rejected whole, because their state lives in leases. */
-  private static final Pattern WRITES =
-      Pattern.compile(
-          "etcdserverpb.KV/(Put|DeleteRange|Compact)|etcdserverpb.Lease/Lease(Grant|Revoke)"
-              + "|etcdserverpb.Auth/(Auth(Enable|Disable)|(User|Role)(Add|Delete|Change|Grant|Revoke).*)"
-              + "|v3lockpb.*|v3electionpb.*");
+  private static final String WATCH = WatchGrpc.getWatchMethod().getFullMethodName();
+  private static final String KEEP_ALIVE = LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName();
 
   @Override
   public <ReqT extends Message> void handle(
       String method, ReqT request, Responder responder, RequestHandler<ReqT> next) {
-    Standby standby = local.standby();
-    if (!standby.isActive()) {
+    // A fenced standby copies nothing more, so its own store is what its standby must get.
+    if (!(store.standby() instanceof Standby.Active) || store.alarms().isFenced()) {
       next.handle(request, responder);
-    } else if (isWrite(method, request)) {
-      responder.fail(
-          RpcStatus.of(EtcdError.STANDBY)
-              .withDescription(
-                  EtcdError.STANDBY.message() + "; send them to its source, " + standby.source()));
-    } else if (standby.isLoading()
-        && (isLinearizable(request) || request instanceof SnapshotRequest)) {
-      responder.fail(EtcdError.STANDBY_LOADING);
     } else if (isLinearizable(request)) {
-      responder.after(monitor.readBarrier(), proceed(request, responder, next));
+      responder.after(standby.readBarrier(), proceed(request, responder, next));
     } else if (request instanceof LeaseTimeToLiveRequest lease) {
       responder.startOperation(
-          () -> monitor.leaseBarrier(lease.getID()), proceed(request, responder, next));
+          () -> standby.leaseBarrier(lease.getID()), proceed(request, responder, next));
     } else {
       next.handle(request, responder);
     }
@@ -74,30 +65,37 @@ record StandbyGate(LocalCluster local, SourceMonitor monitor, AdmissionValidator
                 failure.ifPresentOrElse(responder::fail, () -> next.handle(request, responder)));
   }
 
-  private boolean isWrite(String method, Message request) {
-    return request instanceof TxnRequest txn
-        ? !validator.isReadOnly(txn)
-        : WRITES.matcher(method).matches();
-  }
-
   private boolean isLinearizable(Message request) {
     return switch (request) {
       case RangeRequest range -> !range.getSerializable();
-      case TxnRequest txn -> !validator.isSerializableRead(txn);
+      case TxnRequest txn -> validator.isReadOnly(txn) && !validator.isSerializableRead(txn);
+      case LeaderRequest _ -> true;
       default -> false;
     };
   }
 
-  /** Checks the streams. A renewal here would not keep a lease of the source alive. */
   @Override
   public @Nullable EtcdError check(String method, Metadata headers, @Nullable MessageLite request) {
-    if (request != null || !local.standby().isActive()) {
+    if (store.alarms().isFenced() && isRead(method, request) && !StandbyCalls.isMarked(headers)) {
+      return EtcdError.FENCED;
+    }
+    if (request != null || !(store.standby() instanceof Standby.Active)) {
       return null;
     }
-    if (method.equals(LeaseGrpc.getLeaseKeepAliveMethod().getFullMethodName())) {
+    // A renewal here would not keep a lease of the source alive.
+    if (method.equals(KEEP_ALIVE)) {
       return EtcdError.STANDBY;
     }
-    boolean watch = method.equals(WatchGrpc.getWatchMethod().getFullMethodName());
-    return watch && local.standby().isLoading() ? EtcdError.STANDBY_LOADING : null;
+    return method.equals(WATCH) && store.completeRevision() == 0 ? EtcdError.STANDBY_LOADING : null;
+  }
+
+  /** The operator can still take a snapshot, and use the console. */
+  private boolean isRead(String method, @Nullable MessageLite request) {
+    return switch (request) {
+      case null -> method.equals(WATCH) || method.equals(KEEP_ALIVE);
+      case TxnRequest txn -> validator.isReadOnly(txn);
+      case RangeRequest _, LeaseTimeToLiveRequest _, LeaseLeasesRequest _, LeaderRequest _ -> true;
+      default -> false;
+    };
   }
 }

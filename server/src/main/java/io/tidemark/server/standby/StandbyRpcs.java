@@ -2,123 +2,108 @@ package io.tidemark.server.standby;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
-import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
-import io.tidemark.api.tidemarkpb.StandbyStatus;
+import io.tidemark.api.tidemarkpb.RevisionStampsRequest;
+import io.tidemark.api.tidemarkpb.RevisionStampsResponse;
 import io.tidemark.api.tidemarkpb.VerifyStandbyRequest;
-import io.tidemark.clusterconfig.model.RevisionBump;
+import io.tidemark.mvcc.ReadView;
+import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
-import io.tidemark.server.rpc.RpcStatus;
-import io.tidemark.statemachine.standby.Standby;
-import java.io.IOException;
+import io.tidemark.standby.StandbyService;
+import io.tidemark.statemachine.stamp.StampTable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/**
- * The RPCs of {@code tidemarkpb.Console} that verify and promote a standby.
- *
- * @param executor runs one of them at a time
- */
-record StandbyRpcs(
-    ServiceContext context,
-    Promotion promotion,
-    Supplier<StandbyStatus> status,
-    Executor executor) {
-  private interface Operation {
-    MessageLite run(Runnable checkpoint) throws IOException;
-  }
+/** The RPCs of {@code tidemarkpb.Console} that verify and promote a standby, or serve one. */
+public record StandbyRpcs(ServiceContext context, StandbyService standby) {
+  /** Bounds a response, which the standby puts into one entry. A user's name can be long. */
+  private static final int MAX_STAMP_BYTES = 128 << 10;
 
-  void register(MethodRegistry methods) {
+  public void register(MethodRegistry methods) {
     methods
         .add(ConsoleGrpc.getVerifyStandbyMethod(), context.asRoot(this::verify))
-        .add(ConsoleGrpc.getPromoteStandbyMethod(), context.asRoot(this::promote));
+        .add(ConsoleGrpc.getPromoteStandbyMethod(), context.asRoot(this::promote))
+        .add(ConsoleGrpc.getRevisionStampsMethod(), this::stamps);
   }
 
   private void verify(VerifyStandbyRequest request, Responder responder) {
     start(
         responder,
-        checkpoint -> {
-          requireActive();
-          return promotion.verify(checkpoint).setHeader(header()).build();
-        });
+        () ->
+            standby
+                .verify(responder::isDone)
+                .thenApply(response -> response.setHeader(header()).build()));
   }
 
   private void promote(PromoteStandbyRequest request, Responder responder) {
-    start(responder, checkpoint -> promote(request, checkpoint).setHeader(header()).build());
-  }
-
-  private PromoteStandbyResponse.Builder promote(PromoteStandbyRequest request, Runnable checkpoint)
-      throws IOException {
-    Standby standby = context.store().standby();
-    if (standby.exists() && !standby.isActive()) {
-      return PromoteStandbyResponse.newBuilder()
-          .setSource(standby.source())
-          .setAlreadyPromoted(true);
-    }
-    requireActive();
-    if (request.getBumpRevision() < 0 || request.getBumpRevision() > RevisionBump.MAX_AMOUNT) {
-      throw new StandbyException("the bump must be from 1 to " + RevisionBump.MAX_AMOUNT);
-    }
-    StandbyStatus last = status.get();
-    PromoteStandbyResponse.Builder response =
-        request.getForce()
-            ? promotion
-                .force(last.getSourceRevision(), request.getBumpRevision())
-                .setLastStatus(last)
-            : promotion.promote(checkpoint);
-    // The caller may now write through any member.
-    LocalCluster.await(context.writeHandler().admin().awaitOtherVoters());
-    return response.setSource(standby.source());
-  }
-
-  private void requireActive() {
-    if (!context.store().standby().isActive()) {
-      throw RpcStatus.of(EtcdError.NOT_STANDBY).asRuntimeException();
-    }
+    start(
+        responder,
+        () ->
+            standby
+                .promote(request, responder::isDone)
+                // The caller may now write through any member.
+                .thenCompose(response ->
+                    context
+                        .writeHandler()
+                        .admin()
+                        .awaitOtherVoters()
+                        .thenApply(_ -> response.setHeader(header()).build())));
   }
 
   private ResponseHeader header() {
     return context.header(context.store().revision());
   }
 
-  private void start(Responder responder, Operation operation) {
+  private static void start(
+      Responder responder, Supplier<CompletableFuture<? extends MessageLite>> operation) {
     responder.startOperation(
-        () -> CompletableFuture.supplyAsync(() -> run(responder, operation), executor),
+        () ->
+            operation
+                .get()
+                .<Runnable>handle((response, failure) ->
+                    failure == null
+                        ? () -> responder.sendAndClose(response)
+                        : () -> responder.fail(Status.fromThrowable(failure))),
         Runnable::run);
   }
 
-  /** Returns the action that responds. */
-  private Runnable run(Responder responder, Operation operation) {
-    Runnable checkpoint =
-        () -> {
-          if (responder.isDone()) {
-            throw Status.CANCELLED.asRuntimeException();
+  /** The caller has received these revisions from this member, so the read needs no ReadIndex. */
+  private void stamps(RevisionStampsRequest request, Responder responder) {
+    context.shortRead(
+        false,
+        RequiredPermission.ADMIN,
+        responder,
+        view -> readStamps(view, request).toByteString());
+  }
+
+  private RevisionStampsResponse readStamps(ReadView view, RevisionStampsRequest request) {
+    RevisionStampsResponse.Builder response = RevisionStampsResponse.newBuilder();
+    AtomicInteger bytes = new AtomicInteger();
+    StampTable.forEach(
+        view,
+        request.getFirst(),
+        stamp -> {
+          if (stamp.first() > request.getLast()) {
+            return false;
           }
-        };
-    Status failure;
-    try {
-      checkpoint.run();
-      promotion.local().catchUp();
-      MessageLite response = operation.run(checkpoint);
-      return () -> responder.sendAndClose(response);
-    } catch (StatusRuntimeException e) {
-      // A client would take the source's code, such as that of a rejected token, for this member's.
-      Status code =
-          e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION
-              ? Status.FAILED_PRECONDITION
-              : Status.ABORTED;
-      failure = code.withDescription(StandbyException.describe(e));
-    } catch (IOException | StandbyException e) {
-      failure = Status.FAILED_PRECONDITION.withDescription(e.getMessage());
-    }
-    Status result = failure;
-    return () -> responder.fail(result);
+          RevisionStampsResponse.Run run =
+              RevisionStampsResponse.Run.newBuilder()
+                  .setFirst(Math.max(stamp.first(), request.getFirst()))
+                  .setLast(Math.min(stamp.last(), request.getLast()))
+                  .setTimeMillis(stamp.timeMillis())
+                  .setUser(stamp.user())
+                  .setLeaseExpiry(stamp.leaseExpiry())
+                  .build();
+          response
+              .addRuns(run)
+              .setMore(bytes.addAndGet(run.getSerializedSize()) >= MAX_STAMP_BYTES);
+          return !response.getMore();
+        });
+    return response.setHeader(context.header(view.revision())).build();
   }
 }

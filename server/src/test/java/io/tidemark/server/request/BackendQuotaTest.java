@@ -268,23 +268,23 @@ final class BackendQuotaTest {
       assertRejected(
           Status.Code.FAILED_PRECONDITION,
           "tidemark: cannot downgrade to etcd 3.6, which cannot read Tidemark's data; give a Tidemark"
-              + " release such as 0.6, or move to etcd by restoring a snapshot",
+              + " release such as 0.7, or move to etcd by restoring a snapshot",
           () -> downgrade(action, "3.6"));
       assertRejected(
           Status.Code.FAILED_PRECONDITION,
-          "tidemark: cannot downgrade to 0.5: the cluster is at feature level 2, which needs Tidemark"
-              + " 0.6 or later; save a snapshot and restore it with Tidemark 0.5 instead",
-          () -> downgrade(action, "0.5"));
+          "tidemark: cannot downgrade to 0.6: the cluster is at feature level 3, which needs Tidemark"
+              + " 0.7 or later; save a snapshot and restore it with Tidemark 0.6 instead",
+          () -> downgrade(action, "0.6"));
     }
-    assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "0.6").getVersion());
+    assertEquals("3.7", downgrade(DowngradeAction.VALIDATE, "0.7").getVersion());
     assertEquals(false, status().getDowngradeInfo().getEnabled());
-    assertEquals("3.7", downgrade(DowngradeAction.ENABLE, "0.6.9").getVersion());
+    assertEquals("3.7", downgrade(DowngradeAction.ENABLE, "0.7.9").getVersion());
     assertEquals(true, status().getDowngradeInfo().getEnabled());
-    assertEquals("0.6.0", status().getDowngradeInfo().getTargetVersion());
+    assertEquals("0.7.0", status().getDowngradeInfo().getTargetVersion());
     assertRejected(
         Status.Code.FAILED_PRECONDITION,
         "etcdserver: cluster has a downgrade job in progress",
-        () -> downgrade(DowngradeAction.ENABLE, "0.6"));
+        () -> downgrade(DowngradeAction.ENABLE, "0.7"));
     for (int attempt = 0; attempt < 2; attempt++) {
       assertEquals("3.7", downgrade(DowngradeAction.CANCEL, "").getVersion());
       assertEquals(false, status().getDowngradeInfo().getEnabled());

@@ -242,7 +242,7 @@ final class KvServiceTest {
         MaintenanceGrpc.newBlockingStub(server.channel).status(StatusRequest.getDefaultInstance());
     assertEquals("3.7.1", status.getVersion());
     assertEquals(
-        "3.7.0+tidemark." + TidemarkVersion.TIDEMARK + ".level.2", status.getStorageVersion());
+        "3.7.0+tidemark." + TidemarkVersion.TIDEMARK + ".level.3", status.getStorageVersion());
     assertEquals(status.getHeader().getMemberId(), status.getLeader());
     assertTrue(status.getDbSize() > 0);
     assertTrue(status.hasDowngradeInfo());

@@ -14,11 +14,11 @@ import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
 import io.tidemark.server.request.BackendQuota;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutors;
 import io.tidemark.server.request.ReadHandler;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.request.WriteHandler;
 import io.tidemark.server.request.WritePipeline;
 import io.tidemark.server.rpc.CallClassifier;
@@ -90,7 +90,7 @@ public final class ServiceFixture implements AutoCloseable {
 
   private final RaftMember raft;
   private final Proposals proposals;
-  private final LeaderLossMonitor leaderLossMonitor;
+  private final StreamTerminator streamTerminator;
 
   public ServiceFixture(Member member) {
     raft = member.raft();
@@ -100,7 +100,7 @@ public final class ServiceFixture implements AutoCloseable {
         new Authenticator((token, state) -> AuthenticationResult.ANONYMOUS, false);
     authorizer = new Authorizer(anonymous, store.authStore(), raft.reads());
     backendQuota = new BackendQuota(store, proposals, -1, raft.prober()::memory, () -> false, 2);
-    leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, Duration.ofHours(1));
+    streamTerminator = new StreamTerminator("direct", () -> true, Duration.ofHours(1));
   }
 
   private <T> T intercept(Class<T> port, T delegate) {
@@ -132,7 +132,7 @@ public final class ServiceFixture implements AutoCloseable {
   /** Registers the Lock and Election services. */
   public void registerLockAndElectionServices() {
     LeaseGrantFactory grants = new LeaseGrantFactory(Duration.ofSeconds(1));
-    new ConcurrencyServices(newContext(), leaderLossMonitor, raft.watchableStore(), grants)
+    new ConcurrencyServices(newContext(), streamTerminator, raft.watchableStore(), grants)
         .register(methodRegistry);
   }
 
@@ -146,7 +146,7 @@ public final class ServiceFixture implements AutoCloseable {
         readExecutors,
         readHandler,
         new WriteHandler(
-            new WritePipeline(backendQuota, validator, authorizer, proposals),
+            new WritePipeline(store, backendQuota, validator, authorizer, proposals),
             raft.admin(),
             store,
             readHandler,
@@ -170,7 +170,7 @@ public final class ServiceFixture implements AutoCloseable {
 
   @Override
   public void close() {
-    leaderLossMonitor.close();
+    streamTerminator.close();
     eventLoop.shutdownNow();
     readExecutors.close();
   }

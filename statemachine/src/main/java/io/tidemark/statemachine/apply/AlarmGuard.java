@@ -6,6 +6,8 @@ import io.tidemark.api.etcdserverpb.RequestOp;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.logpb.InternalRaftRequest;
 import io.tidemark.statemachine.cluster.ActiveAlarms;
+import io.tidemark.statemachine.feature.CommandTraits;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,21 +19,34 @@ final class AlarmGuard {
   private AlarmGuard() {}
 
   /** Returns the error, or null if the command is allowed. */
-  static @Nullable EtcdError check(InternalRaftRequest command, ActiveAlarms alarms) {
+  static @Nullable EtcdError check(
+      InternalRaftRequest command, ActiveAlarms alarms, FeatureLevel level) {
     if (alarms.all().isEmpty()) {
       return null;
     }
-    EtcdError ifMutating = alarms.isActive(AlarmType.CORRUPT) ? EtcdError.CORRUPT : null;
-    EtcdError ifGrowing =
-        ifMutating == null && alarms.isActive(AlarmType.NOSPACE) ? EtcdError.NO_SPACE : ifMutating;
-    return switch (command.getKindCase()) {
-      case PUT, LEASE_GRANT -> ifGrowing;
-      case TXN -> containsPut(command.getTxn()) ? ifGrowing : ifMutating;
-      case DELETE_RANGE, COMPACT, AUTO_COMPACT, LEASE_REVOKE, EXPIRE_LEASE -> ifMutating;
-      // The alarm is the fence of a standby's source, which may be a standby too.
-      case STANDBY -> command.getStandby().hasSource() ? null : ifMutating;
-      default -> null;
-    };
+    CommandTraits traits = CommandTraits.of(command.getKindCase());
+    boolean isCorrupt = alarms.isActive(AlarmType.CORRUPT);
+    boolean isStopped =
+        switch (traits.subject()) {
+          case KEYS -> isCorrupt;
+          // A standby that is fenced by its own standby must keep its keys, but can always abort.
+          case COPY ->
+              isCorrupt
+                  && !command.getStandby().hasSource()
+                  && !command.getStandby().hasAbortPromotion();
+          case USERS -> alarms.isFenced() && level.isAtLeast(FeatureLevel.LEVEL_3);
+          case LEASE_TIMES, CLUSTER -> false;
+        };
+    if (isStopped) {
+      return EtcdError.CORRUPT;
+    }
+    boolean grows =
+        switch (traits.growth()) {
+          case NEVER -> false;
+          case IF_IT_PUTS -> containsPut(command.getTxn());
+          case ALWAYS -> true;
+        };
+    return grows && alarms.isActive(AlarmType.NOSPACE) ? EtcdError.NO_SPACE : null;
   }
 
   private static boolean containsPut(TxnRequest request) {

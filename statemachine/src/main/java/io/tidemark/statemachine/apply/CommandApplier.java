@@ -27,6 +27,7 @@ import io.tidemark.statemachine.command.Command;
 import io.tidemark.statemachine.command.CommandResult;
 import io.tidemark.statemachine.feature.ApplyLimits;
 import io.tidemark.statemachine.feature.ClusterVersionApplier;
+import io.tidemark.statemachine.feature.FeatureLevel;
 import io.tidemark.statemachine.kv.ApplyBudget;
 import io.tidemark.statemachine.kv.KvCounters;
 import io.tidemark.statemachine.kv.KvView;
@@ -55,6 +56,7 @@ import org.jspecify.annotations.Nullable;
 public final class CommandApplier {
   private final WriteTxn txn;
   private final KvView kvView;
+  private final FeatureLevel level;
   private final ApplyLimits limits;
   private final ApplyBudget budget;
   private final LeaseTxn leases;
@@ -81,7 +83,8 @@ public final class CommandApplier {
       ClusterVersionApplier clusterVersion,
       StandbyApplier standby,
       KvCounters counters) {
-    this.limits = clusterVersion.version().level().limits();
+    this.level = clusterVersion.version().level();
+    this.limits = level.limits();
     this.clusterVersion = clusterVersion;
     this.budget = new ApplyBudget(limits);
     this.counters = counters;
@@ -119,7 +122,7 @@ public final class CommandApplier {
     if (standby.state().rejects(command.kind())) {
       return EtcdError.STANDBY;
     }
-    EtcdError alarmError = AlarmGuard.check(command.toMessage(), alarms.alarms());
+    EtcdError alarmError = AlarmGuard.check(command.toMessage(), alarms.alarms(), level);
     if (alarmError != null && command.toMessage().hasUser()) {
       return alarmError;
     }

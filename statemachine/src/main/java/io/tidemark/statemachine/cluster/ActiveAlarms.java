@@ -48,6 +48,11 @@ public record ActiveAlarms(List<AlarmMember> all, List<AlarmMember> raised) {
     return all.stream().anyMatch(alarm -> alarm.getAlarm() == type);
   }
 
+  /** Returns whether a standby of this cluster has fenced it. */
+  public boolean isFenced() {
+    return !all.isEmpty() && all.stream().anyMatch(FenceAlarm::isFence);
+  }
+
   /** Returns the alarms of the given type, or all alarms for {@code NONE}. */
   public List<AlarmMember> ofType(AlarmType type) {
     return type == AlarmType.NONE

@@ -4,7 +4,6 @@ import com.google.common.collect.Sets;
 import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
 import io.tidemark.api.logpb.RaiseFeatureLevelRequest;
 import io.tidemark.statemachine.request.AdmissionValidator;
-import java.util.EnumSet;
 import java.util.Set;
 
 /**
@@ -26,7 +25,7 @@ public record FeatureLevel(
       new FeatureLevel(
           1,
           "0.5",
-          EnumSet.range(KindCase.PUT, KindCase.ISSUE_TOKEN),
+          CommandTraits.kindsAt(1),
           new ApplyLimits(
               /* maxResponseBytes= */ 1L << 20,
               /* maxSupersededBytes= */ 4L << 20,
@@ -43,7 +42,14 @@ public record FeatureLevel(
    * bump.
    */
   public static final FeatureLevel LEVEL_2 =
-      new FeatureLevel(2, "0.6", EnumSet.range(KindCase.PUT, KindCase.STANDBY), BASELINE.limits());
+      new FeatureLevel(2, "0.6", CommandTraits.kindsAt(2), BASELINE.limits());
+
+  /**
+   * The level of release 0.7. A promotion can be aborted, a standby copies quotas and the times of
+   * revisions, and a fence stops changes of users.
+   */
+  public static final FeatureLevel LEVEL_3 =
+      new FeatureLevel(3, "0.7", CommandTraits.kindsAt(3), BASELINE.limits());
 
   public FeatureLevel {
     commandKinds = Sets.immutableEnumSet(commandKinds);
@@ -55,6 +61,11 @@ public record FeatureLevel(
    */
   public boolean allows(KindCase kind) {
     return commandKinds.contains(kind);
+  }
+
+  /** Returns whether this level is {@code other} or a later one. */
+  public boolean isAtLeast(FeatureLevel other) {
+    return number >= other.number;
   }
 
   /** Returns the request that raises a cluster to this level. */

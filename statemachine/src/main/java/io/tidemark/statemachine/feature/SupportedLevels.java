@@ -12,7 +12,8 @@ import java.util.ServiceLoader;
 public record SupportedLevels(List<FeatureLevel> levels) {
   /** The levels that this build implements. */
   public static final SupportedLevels IMPLEMENTED =
-      new SupportedLevels(List.of(FeatureLevel.BASELINE, FeatureLevel.LEVEL_2));
+      new SupportedLevels(
+          List.of(FeatureLevel.BASELINE, FeatureLevel.LEVEL_2, FeatureLevel.LEVEL_3));
 
   /**
    * The levels that members in this JVM support: {@link #IMPLEMENTED}, unless an upgrade test has

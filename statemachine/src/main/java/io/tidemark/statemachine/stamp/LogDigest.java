@@ -23,7 +23,8 @@ import java.util.zip.CheckedOutputStream;
  *     Collision-free Hashing").
  * @param timeMillis the {@linkplain #timeAfter time} of the last entry that has one, or 0
  * @param orderedIndex the entry from which on the times do not decrease
- * @param orderedRevision the first revision that this entry or a later one created
+ * @param orderedRevision the first revision that this entry or a later one created, or a later one
+ *     if a standby has copied the times of its source
  */
 public record LogDigest(long checksum, long timeMillis, long orderedIndex, long orderedRevision) {
   /**
@@ -65,6 +66,11 @@ public record LogDigest(long checksum, long timeMillis, long orderedIndex, long 
         time,
         isOrdered ? orderedIndex : index,
         isOrdered ? orderedRevision : revision + 1);
+  }
+
+  /** Returns the digest of a store whose revisions so far may have times in any order. */
+  public LogDigest orderedAfter(long revision) {
+    return new LogDigest(checksum, timeMillis, orderedIndex, revision + 1);
   }
 
   /**

@@ -4,6 +4,7 @@ import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.mvcc.WriteTxn;
 import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.command.Command;
+import io.tidemark.statemachine.command.CommandResult;
 
 /**
  * Writes the {@link RevisionStamp}s of one entry: one for each run of revisions with the same
@@ -16,6 +17,7 @@ public final class StampRecorder {
   private long last;
   private String user = "";
   private boolean leaseExpiry;
+  private boolean hasCopied;
 
   /**
    * Creates a recorder, before the entry's first command is applied.
@@ -30,16 +32,19 @@ public final class StampRecorder {
   }
 
   /** Records the revision that the command has just created, if any. */
-  public void commandApplied(Command command) {
-    if (txn.revision() == last) {
-      return;
-    }
+  public void commandApplied(Command command, CommandResult result) {
     StandbyCommand standby = command.toMessage().getStandby();
-    if (standby.hasLoad() || standby.hasPromote()) {
+    if (txn.revision() != last
+        && (standby.hasLoad() || standby.hasPromote() || standby.getFollow().hasStamps())) {
       // These revisions were not created at the time of this entry.
       flush();
       last = txn.revision();
       first = last + 1;
+    }
+    if (standby.getFollow().hasStamps() && result instanceof CommandResult.Success) {
+      standby.getFollow().getStamps().getRunsList().forEach(this::copy);
+    }
+    if (txn.revision() == last) {
       return;
     }
     String commandUser = command.toMessage().getUser().getName();
@@ -52,11 +57,29 @@ public final class StampRecorder {
     last = txn.revision();
   }
 
+  /** A restore can stop in the middle of a command, so a run may end after the store. */
+  private void copy(StandbyCommand.Stamps.Run run) {
+    long end = Math.min(run.getLast(), txn.revision());
+    long start = Math.max(Math.max(1, txn.compactRevision()), run.getFirst());
+    if (start <= end && end - start < Integer.MAX_VALUE && run.getTimeMillis() > 0) {
+      put(new RevisionStamp(start, end, run.getTimeMillis(), run.getUser(), run.getLeaseExpiry()));
+      hasCopied = true;
+    }
+  }
+
+  /** Returns whether the entry has written times of another cluster's clock. */
+  public boolean hasCopied() {
+    return hasCopied;
+  }
+
+  private void put(RevisionStamp stamp) {
+    txn.tablePut(SystemTable.REVISION, stamp.key(), stamp.value());
+  }
+
   /** Writes the current run. Must be called after the last command. */
   public void flush() {
     if (timeMillis != 0 && first <= last) {
-      RevisionStamp stamp = new RevisionStamp(first, last, timeMillis, user, leaseExpiry);
-      txn.tablePut(SystemTable.REVISION, stamp.key(), stamp.value());
+      put(new RevisionStamp(first, last, timeMillis, user, leaseExpiry));
     }
     first = last + 1;
   }

@@ -1,78 +1,128 @@
 package io.tidemark.statemachine.standby;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.tidemark.api.logpb.InternalRaftRequest.KindCase;
-import io.tidemark.api.logpb.StandbyState;
-import io.tidemark.api.logpb.StandbyState.Phase;
+import io.tidemark.api.logpb.PromotionRecord;
+import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.mvcc.model.SystemTable;
-import java.util.EnumSet;
-import java.util.Set;
+import io.tidemark.statemachine.feature.CommandTraits;
+import org.jspecify.annotations.Nullable;
 
-/** Whether a cluster is a standby, and how far it has come. Immutable. */
-public record Standby(StandbyState row) {
+/**
+ * Whether a cluster is a standby, and how far it has come. Immutable. {@link StandbyApplier} makes
+ * these transitions, and no others:
+ *
+ * <pre>
+ * None      to Loading    a member of an empty cluster has --standby-of
+ * Loading   to Following  the last part of a snapshot is applied
+ * Following to Loading    the watch cannot go on
+ * Loading   to Halted     the source has another history, or a forced promotion gives up the load
+ * Following to Halted     the source has another history
+ * Following to Promoted   a promotion, forced or not
+ * Halted    to Promoted   a forced promotion
+ * </pre>
+ *
+ * <p>A standby goes on copying during a promotion, so each active state can have an {@linkplain
+ * Progress#promoting attempt in progress}.
+ */
+public sealed interface Standby {
   /** The state of a cluster that has never been a standby. */
-  public static final Standby NONE = new Standby(StandbyState.getDefaultInstance());
+  Standby NONE = new None();
 
-  static final ByteString KEY = ByteString.copyFromUtf8("standby");
+  /** See {@link #NONE}. */
+  record None() implements Standby {}
 
-  private static final Set<KindCase> CHANGE_KEYS_OR_LEASES =
-      EnumSet.range(KindCase.PUT, KindCase.EXPIRE_LEASE);
-  private static final Set<KindCase> CHANGE_USERS =
-      EnumSet.range(KindCase.AUTH_ENABLE, KindCase.ROLE_REVOKE_PERMISSION);
+  /** The cluster is a standby, or has been one. */
+  sealed interface Copy extends Standby {
+    Progress progress();
+  }
 
-  /** Returns the state of a store. Blocks on disk I/O. */
-  public static Standby load(ReadView view) {
-    ByteString row = view.tableGet(SystemTable.META, KEY);
-    try {
-      return row == null ? NONE : new Standby(StandbyState.parseFrom(row));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("unreadable state of the standby", e);
+  /** The cluster is a standby, so only its source may change keys, leases and users. */
+  sealed interface Active extends Copy {}
+
+  /** A snapshot is being written, so the keys are in no state of the source. */
+  record Loading(Progress progress, LoadPosition load) implements Active {}
+
+  /** The store is that of the source at some revision. */
+  record Following(Progress progress) implements Active {}
+
+  /**
+   * The standby has stopped following for good.
+   *
+   * @param load null unless the standby has halted in the middle of a load
+   */
+  record Halted(Progress progress, String reason, @Nullable LoadPosition load) implements Active {}
+
+  /**
+   * The cluster takes writes.
+   *
+   * @param promotion the default instance if the promotion was before feature level 3
+   */
+  record Promoted(Progress progress, PromotionRecord promotion) implements Copy {}
+
+  /**
+   * What every state of a standby has.
+   *
+   * @param sequence counts the commands that have copied revisions, so that two leaders cannot mix
+   *     theirs
+   * @param loadedIndex the index of the entry that ended the last load; 0 before the first
+   * @param attempt numbers the attempts to promote. An attempt with a lower number is void for
+   *     ever, so any member may lift its fence at any time.
+   * @param promoting whether the current attempt has begun, so that its fence may be up
+   */
+  record Progress(
+      StandbyCommand.Source source,
+      long sequence,
+      long loadedIndex,
+      long attempt,
+      boolean promoting) {
+    Progress next() {
+      return new Progress(source, sequence + 1, loadedIndex, attempt, promoting);
+    }
+
+    Progress with(StandbyCommand.Source changed) {
+      return new Progress(changed, sequence, loadedIndex, attempt, promoting);
+    }
+
+    Progress loadedAt(long index) {
+      return new Progress(source, sequence, index, attempt, promoting);
+    }
+
+    Progress withAttempt(long number, boolean inProgress) {
+      return new Progress(source, sequence, loadedIndex, number, inProgress);
     }
   }
 
-  /** Returns whether the cluster is a standby, or has been one. */
-  public boolean exists() {
-    return row.getPhase() != Phase.PHASE_UNSPECIFIED;
-  }
-
-  /** Returns whether the cluster is a standby that has not been promoted. */
-  public boolean isActive() {
-    return row.getPhase() == Phase.FOLLOWING || isLoading();
-  }
-
   /**
-   * Returns whether a snapshot is being written, so that the keys are in no state of the source.
+   * How far a load has come.
+   *
+   * @param completeRevision the last revision before the load
+   * @param revision the revision that is being written
+   * @param sub its next sub-revision here
+   * @param sourceSub its next sub-revision in the source
    */
-  public boolean isLoading() {
-    return row.getPhase() == Phase.LOADING;
+  record LoadPosition(long completeRevision, long revision, int sub, int sourceSub) {}
+
+  /** Returns the state of a store. Blocks on disk I/O. */
+  static Standby read(ReadView view) {
+    return StandbySchema.read(view);
   }
 
-  public boolean isHalted() {
-    return !row.getHaltReason().isEmpty();
+  /** Returns the quotas of the source, as they were last copied. Blocks on disk I/O. */
+  static StandbyCommand.Quotas copiedQuotas(ReadView view) {
+    return StandbySchema.readQuotas(view);
   }
 
-  /** Returns the client URLs of the source, for messages. */
-  public String source() {
-    return row.getSource().getUrls();
-  }
-
-  /**
-   * Returns whether a view has whole revisions, and may be shown. The view must have been opened
-   * before this state was obtained.
-   */
-  public boolean isComplete(ReadView view) {
-    return !exists() || (!isLoading() && view.applied().index() >= row.getLoadedIndex());
-  }
-
-  /** Returns the first revision that is not complete in a store at {@code revision}. */
-  public long nextRevision(long revision) {
-    return isLoading() ? row.getNextRevision() : revision + 1;
+  /** Returns the position of an unfinished load, or null if the store has whole revisions. */
+  default @Nullable LoadPosition load() {
+    return null;
   }
 
   /** Returns whether a kind of command changes what only the source may change now. */
-  public boolean rejects(KindCase kind) {
-    return isActive() && (CHANGE_KEYS_OR_LEASES.contains(kind) || CHANGE_USERS.contains(kind));
+  default boolean rejects(KindCase kind) {
+    return this instanceof Active
+        && switch (CommandTraits.of(kind).subject()) {
+          case KEYS, LEASE_TIMES, USERS -> true;
+          case COPY, CLUSTER -> false;
+        };
   }
 }

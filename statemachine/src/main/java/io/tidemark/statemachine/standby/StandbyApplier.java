@@ -1,40 +1,45 @@
 package io.tidemark.statemachine.standby;
 
 import io.tidemark.api.errors.EtcdError;
-import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
+import io.tidemark.api.logpb.PromotionRecord;
 import io.tidemark.api.logpb.StandbyCommand;
-import io.tidemark.api.logpb.StandbyState;
-import io.tidemark.api.logpb.StandbyState.Phase;
-import io.tidemark.api.mvccpb.Event;
-import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.WriteTxn;
-import io.tidemark.mvcc.model.StoredRecord;
-import io.tidemark.mvcc.model.SystemTable;
 import io.tidemark.statemachine.auth.AuthApplier;
 import io.tidemark.statemachine.lease.LeaseTxn;
-import java.util.ArrayList;
-import java.util.List;
+import io.tidemark.statemachine.quota.QuotaTxn;
+import io.tidemark.statemachine.standby.Standby.Active;
+import io.tidemark.statemachine.standby.Standby.Copy;
+import io.tidemark.statemachine.standby.Standby.Following;
+import io.tidemark.statemachine.standby.Standby.Halted;
+import io.tidemark.statemachine.standby.Standby.LoadPosition;
+import io.tidemark.statemachine.standby.Standby.Loading;
+import io.tidemark.statemachine.standby.Standby.Progress;
+import io.tidemark.statemachine.standby.Standby.Promoted;
 import java.util.Optional;
 
 /**
- * Applies the standby commands of one log entry. They come from whichever member believes that it
- * leads, so each is checked against the state before its first write. Confined to the apply thread.
+ * Applies the standby commands of one log entry, with the transitions that {@link Standby} lists.
+ * The commands come from whichever member believes that it leads, and may be committed long after
+ * their proposal, so each is checked against the state before its first write. Confined to the
+ * apply thread.
  */
 public final class StandbyApplier {
+  private static final Optional<EtcdError> APPLIED = Optional.empty();
   private static final Optional<EtcdError> CHANGED = Optional.of(EtcdError.STANDBY_CHANGED);
+  private static final Optional<EtcdError> NOT_STANDBY = Optional.of(EtcdError.NOT_STANDBY);
 
   private final WriteTxn txn;
   private final long index;
-  private final LeaseTxn leases;
+  private final CopyWriter writer;
   private final AuthApplier auth;
   private Standby state;
 
   /** Creates the applier of the entry at {@code index}, given the state before that entry. */
   public StandbyApplier(
-      WriteTxn txn, long index, LeaseTxn leases, AuthApplier auth, Standby state) {
+      WriteTxn txn, long index, LeaseTxn leases, QuotaTxn quotas, AuthApplier auth, Standby state) {
     this.txn = txn;
     this.index = index;
-    this.leases = leases;
+    this.writer = new CopyWriter(txn, leases, quotas);
     this.auth = auth;
     this.state = state;
   }
@@ -46,191 +51,136 @@ public final class StandbyApplier {
 
   /** Returns the error, or empty if the command has been applied. */
   public Optional<EtcdError> apply(StandbyCommand command) {
-    if (!state.exists() && command.hasSource()) {
-      return start(command.getSource());
-    }
-    if (!state.isActive()) {
-      return Optional.of(EtcdError.NOT_STANDBY);
-    }
-    boolean endsLoad = state.isLoading() && command.hasPromote();
-    boolean copiesRevisions = command.hasFollow() || command.hasLoad() || endsLoad;
-    boolean undoesLoad =
-        state.isLoading() && command.hasLoad() && command.getLoad().getRevision() == 0;
-    if ((state.isHalted() && !command.hasPromote() && !undoesLoad)
-        || (copiesRevisions && command.getSequence() != state.row().getSequence())) {
-      return CHANGED;
-    }
-    return switch (command.getStepCase()) {
-      case SOURCE -> recordSource(command.getSource());
-      case FOLLOW -> follow(command.getFollow());
-      case LOAD -> load(command.getLoad());
-      case LEASES -> copyLeases(command.getLeases());
-      case AUTH -> auth.replace(command.getAuth()) ? Optional.empty() : CHANGED;
-      case COMPACT -> compact(command.getCompact());
-      case HALT -> store(next().setHaltReason(command.getHalt()));
-      case PROMOTE -> promote(command.getPromote());
-      case STEP_NOT_SET -> CHANGED;
+    return switch (state) {
+      case Standby.None _ -> command.hasSource() ? start(command.getSource()) : NOT_STANDBY;
+      case Active active -> apply(active, command);
+      case Promoted promoted -> guard(promoted, command);
     };
   }
 
   private Optional<EtcdError> start(StandbyCommand.Source source) {
-    if (txn.revision() > 1 || auth.state().revision() > 1 || !leases.isEmpty()) {
-      return Optional.of(EtcdError.NOT_STANDBY);
+    if (txn.revision() > 1 || auth.state().revision() > 1 || !writer.leases().isEmpty()) {
+      return NOT_STANDBY;
     }
-    leases.allowKeysWithoutLease();
-    return store(
-        StandbyState.newBuilder().setPhase(Phase.LOADING).setSource(source).setNextRevision(2));
+    writer.leases().allowKeysWithoutLease();
+    return enter(new Loading(new Progress(source, 0, 0, 0, false), new LoadPosition(0, 2, 0, 0)));
   }
 
-  private Optional<EtcdError> recordSource(StandbyCommand.Source source) {
-    StandbyCommand.Source known = state.row().getSource();
+  private Optional<EtcdError> apply(Active active, StandbyCommand command) {
+    Progress progress = active.progress();
+    boolean copies = !(active instanceof Halted);
+    boolean follows = active instanceof Following;
+    boolean inTurn = command.getSequence() == progress.sequence();
+    return switch (command.getStepCase()) {
+      case SOURCE -> copies ? recordSource(active, command.getSource()) : CHANGED;
+      case FOLLOW ->
+          follows && inTurn && writer.follow(command.getFollow())
+              ? enter(new Following(progress.next()))
+              : CHANGED;
+      case LOAD -> inTurn ? load(active, command.getLoad()) : CHANGED;
+      case LEASES -> copies ? run(() -> writer.copyLeases(command.getLeases())) : CHANGED;
+      case QUOTAS -> copies ? run(() -> writer.copyQuotas(command.getQuotas())) : CHANGED;
+      case AUTH -> copies && auth.replace(command.getAuth()) ? APPLIED : CHANGED;
+      case COMPACT -> follows && writer.compact(command.getCompact()) ? APPLIED : CHANGED;
+      case HALT ->
+          copies ? enter(new Halted(progress.next(), command.getHalt(), active.load())) : CHANGED;
+      case BEGIN_PROMOTION ->
+          command.getBeginPromotion() == progress.attempt() ? nextAttempt(active, true) : CHANGED;
+      case ABORT_PROMOTION -> nextAttempt(active, false);
+      case PROMOTE ->
+          inTurn || active.load() == null ? promote(active, command.getPromote()) : CHANGED;
+      case STEP_NOT_SET -> CHANGED;
+    };
+  }
+
+  /** A promoted cluster records what it sees of its source, until it stops guarding that. */
+  private Optional<EtcdError> guard(Promoted promoted, StandbyCommand command) {
+    PromotionRecord promotion = promoted.promotion();
+    if (promotion.getGuarded() && command.hasSource()) {
+      return recordSource(promoted, command.getSource());
+    }
+    return promotion.getGuarded() && command.hasHalt()
+        ? enter(new Promoted(promoted.progress(), promotion.toBuilder().clearGuarded().build()))
+        : NOT_STANDBY;
+  }
+
+  private Optional<EtcdError> recordSource(Copy copy, StandbyCommand.Source source) {
+    StandbyCommand.Source known = copy.progress().source();
     if (known.getClusterId() != 0 && known.getClusterId() != source.getClusterId()) {
       return CHANGED;
     }
     StandbyCommand.Source newest = source.getLogIndex() < known.getLogIndex() ? known : source;
-    return store(
-        state.row().toBuilder().setSource(newest.toBuilder().setFenceId(known.getFenceId())));
+    return update(
+        copy, copy.progress().with(newest.toBuilder().setFenceId(known.getFenceId()).build()));
   }
 
-  private Optional<EtcdError> follow(StandbyCommand.Follow follow) {
-    if (state.isLoading() || !ascend(follow.getEventsList(), txn.revision() + 1, false)) {
+  private Optional<EtcdError> load(Active active, StandbyCommand.Load part) {
+    Progress next = active.progress().next();
+    LoadPosition position = active.load();
+    if (position == null) {
+      return active instanceof Following
+          ? enter(new Loading(next, new LoadPosition(txn.revision(), txn.revision() + 1, 0, 0)))
+          : CHANGED;
+    }
+    if (part.getRevision() != 0) {
+      return active instanceof Loading && writer.finishLoad(part)
+          ? enter(new Following(next.loadedAt(index)))
+          : CHANGED;
+    }
+    LoadPosition after = writer.load(part, position);
+    if (after == null) {
       return CHANGED;
     }
-    follow.getLeasesList().forEach(this::copyLease);
-    for (Event event : follow.getEventsList()) {
-      if (event.getKv().getModRevision() > txn.revision() + 1) {
-        txn.finishCommand();
-      }
-      txn.copy(isDeletion(event), event.getKv());
-    }
-    return store(next());
+    // The parts that a halted standby takes undo its load.
+    return enter(
+        active instanceof Halted halted
+            ? new Halted(next, halted.reason(), after)
+            : new Loading(next, after));
   }
 
-  /** Returns whether events have keys, and revisions that ascend from {@code first}. */
-  private static boolean ascend(List<Event> events, long first, boolean withGaps) {
-    long lowest = first;
-    long highest = first;
-    for (Event event : events) {
-      long revision = event.getKv().getModRevision();
-      if (event.getKv().getKey().isEmpty()
-          || revision < lowest
-          || (revision > highest && !withGaps)) {
-        return false;
-      }
-      lowest = revision;
-      highest = revision + 1;
-    }
-    return true;
+  private Optional<EtcdError> nextAttempt(Active active, boolean begins) {
+    return update(active, active.progress().withAttempt(active.progress().attempt() + 1, begins));
   }
 
-  private Optional<EtcdError> load(StandbyCommand.Load load) {
-    StandbyState.Builder next = next();
-    if (!state.isLoading()) {
-      return store(
-          next.setPhase(Phase.LOADING)
-              .setCompleteRevision(txn.revision())
-              .setNextRevision(txn.revision() + 1));
-    }
-    if (load.getRevision() != 0) {
-      return finishLoad(load, next);
-    }
-    if (!ascend(load.getEventsList(), next.getNextRevision(), true)) {
-      return CHANGED;
-    }
-    List<StoredRecord> records = new ArrayList<>();
-    for (KeyValue stale : load.getStaleList()) {
-      KeyValue current = txn.get(stale.getKey(), false);
-      if (current != null && current.getModRevision() == stale.getModRevision()) {
-        records.add(nextRecord(next, true, stale));
-      }
-    }
-    for (Event event : load.getEventsList()) {
-      if (event.getKv().getModRevision() > next.getNextRevision()) {
-        next.setNextRevision(event.getKv().getModRevision()).setNextSub(0);
-      }
-      records.add(nextRecord(next, isDeletion(event), event.getKv()));
-      next.setNextSourceSub(load.getNextSourceSub());
-    }
-    txn.load(records);
-    return store(next);
-  }
-
-  /** The deletions of stale keys take sub-revisions too, so those of the source are not kept. */
-  private static StoredRecord nextRecord(
-      StandbyState.Builder position, boolean tombstone, KeyValue kv) {
-    int sub = position.getNextSub();
-    position.setNextSub(sub + 1);
-    return new StoredRecord(position.getNextRevision(), sub, tombstone, kv);
-  }
-
-  private Optional<EtcdError> finishLoad(StandbyCommand.Load load, StandbyState.Builder next) {
-    if (load.getRevision() < Math.max(txn.revision(), load.getCompactRevision())) {
-      return CHANGED;
-    }
-    txn.skipTo(load.getRevision());
-    if (load.getCompactRevision() > txn.compactRevision()) {
-      txn.compact(load.getCompactRevision());
-    }
-    return store(endLoad(next).setPhase(Phase.FOLLOWING));
-  }
-
-  private StandbyState.Builder endLoad(StandbyState.Builder next) {
-    return state.isLoading()
-        ? next.clearNextRevision()
-            .clearNextSub()
-            .clearNextSourceSub()
-            .clearCompleteRevision()
-            .setLoadedIndex(index)
-        : next;
-  }
-
-  private Optional<EtcdError> copyLeases(StandbyCommand.Leases changes) {
-    changes.getGrantedList().forEach(this::copyLease);
-    changes.getRevokedList().forEach(leases::forget);
-    return Optional.empty();
-  }
-
-  private void copyLease(LeaseGrantRequest lease) {
-    if (lease.getID() != 0) {
-      leases.copy(lease.getID(), Math.max(1, lease.getTTL()));
-    }
-  }
-
-  private Optional<EtcdError> compact(long revision) {
-    if (state.isLoading() || revision <= txn.compactRevision() || revision > txn.revision()) {
-      return CHANGED;
-    }
-    txn.compact(revision);
-    return Optional.empty();
-  }
-
-  private Optional<EtcdError> promote(StandbyCommand.Promote promote) {
+  private Optional<EtcdError> promote(Active active, StandbyCommand.Promote promote) {
     boolean forced = promote.getBumpTo() != 0;
     boolean possible =
         forced
-            ? promote.getBumpTo() > txn.revision() && (state.isHalted() || !state.isLoading())
-            : promote.getRevision() == txn.revision() && !state.isHalted() && !state.isLoading();
-    if (!possible) {
+            ? promote.getBumpTo() > txn.revision() && !(active instanceof Loading)
+            : promote.getRevision() == txn.revision() && active instanceof Following;
+    if (!possible || promote.getAttempt() != active.progress().attempt()) {
       return CHANGED;
     }
     if (forced) {
       txn.skipTo(promote.getBumpTo());
       txn.compact(promote.getBumpTo());
     }
-    return store(endLoad(next()).setPhase(Phase.PROMOTED).clearHaltReason());
+    PromotionRecord promotion =
+        promote.hasRecord()
+            ? promote.getRecord().toBuilder().setIndex(index).build()
+            : PromotionRecord.getDefaultInstance();
+    long attempt = promote.getAttempt() + (promotion.getRehearsal() ? 1 : 0);
+    Progress next = active.progress().next().withAttempt(attempt, false);
+    return enter(new Promoted(active.load() == null ? next : next.loadedAt(index), promotion));
   }
 
-  private static boolean isDeletion(Event event) {
-    return event.getType() == Event.EventType.DELETE;
+  private static Optional<EtcdError> run(Runnable write) {
+    write.run();
+    return APPLIED;
   }
 
-  private StandbyState.Builder next() {
-    return state.row().toBuilder().setSequence(state.row().getSequence() + 1);
+  private Optional<EtcdError> update(Copy copy, Progress progress) {
+    return enter(
+        switch (copy) {
+          case Loading loading -> new Loading(progress, loading.load());
+          case Following _ -> new Following(progress);
+          case Halted halted -> new Halted(progress, halted.reason(), halted.load());
+          case Promoted promoted -> new Promoted(progress, promoted.promotion());
+        });
   }
 
-  private Optional<EtcdError> store(StandbyState.Builder changed) {
-    state = new Standby(changed.build());
-    txn.tablePut(SystemTable.META, Standby.KEY, state.row().toByteString());
-    return Optional.empty();
+  private Optional<EtcdError> enter(Copy next) {
+    state = StandbySchema.write(txn, next);
+    return APPLIED;
   }
 }

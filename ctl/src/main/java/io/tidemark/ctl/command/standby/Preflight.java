@@ -17,8 +17,10 @@ import io.tidemark.api.etcdserverpb.StatusResponse;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.clusterconfig.model.MemberLimits;
 import io.tidemark.ctl.cli.ByteSize;
+import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClusterConnection;
+import io.tidemark.standby.cluster.EtcdRelease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -60,8 +62,15 @@ final class Preflight {
   /** Runs all checks, and returns a summary of the source. */
   String run() {
     StatusResponse status = source.maintenance().status(StatusRequest.getDefaultInstance());
+    EtcdRelease release = new EtcdRelease(status.getVersion());
+    // The next requests could harm such a release.
+    release
+        .refusal()
+        .ifPresent(reason -> {
+          throw new CommandException(CommandException.ERROR, GoFormat.escapeUnprintable(reason));
+        });
     checkStatus(status);
-    checkUsers();
+    checkUsers(release);
     int leases =
         source.lease().leaseLeases(LeaseLeasesRequest.getDefaultInstance()).getLeasesCount();
     if (leases > LEASES_OF_ANY_MEMBER) {
@@ -79,7 +88,8 @@ final class Preflight {
 
   private void checkStatus(StatusResponse status) {
     if (!SUPPORTED.matcher(status.getVersion()).matches()) {
-      add("A standby follows etcd 3.5 to 3.7: upgrade the source, or migrate with a snapshot.");
+      add(
+          "Standbys have been tested with etcd 3.5 to 3.7: rehearse with care, or migrate with a snapshot.");
     }
     long quota = Math.max(status.getDbSizeQuota(), status.getDbSize());
     if (quota > DEFAULT_QUOTA_BYTES) {
@@ -91,9 +101,13 @@ final class Preflight {
     }
   }
 
-  private void checkUsers() {
+  private void checkUsers(EtcdRelease release) {
     if (!source.auth().authStatus(AuthStatusRequest.getDefaultInstance()).getEnabled()) {
       return;
+    }
+    if (release.dropsPermissionsBehindAlarm()) {
+      add(
+          "Before 3.5.36, etcd lets any user change users and roles while it has an alarm, such as the fence of a promotion. The standby does not copy those changes. Upgrade the source first, or stop it right after the promotion.");
     }
     for (String role :
         source.auth().roleList(AuthRoleListRequest.getDefaultInstance()).getRolesList()) {

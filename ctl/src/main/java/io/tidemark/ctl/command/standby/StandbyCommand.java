@@ -8,6 +8,7 @@ import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.MembersResponse;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
+import io.tidemark.api.tidemarkpb.PromotionStatus;
 import io.tidemark.api.tidemarkpb.StandbyStatus;
 import io.tidemark.api.tidemarkpb.VerifyStandbyRequest;
 import io.tidemark.api.tidemarkpb.VerifyStandbyResponse;
@@ -17,9 +18,14 @@ import io.tidemark.ctl.client.ClientEndpoint;
 import io.tidemark.ctl.client.EndpointHttpClient;
 import io.tidemark.ctl.command.CliCommand;
 import io.tidemark.ctl.output.TextTable;
+import io.tidemark.standby.cluster.EtcdRelease;
+import io.tidemark.standby.cluster.StandbyException;
+import java.time.Instant;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
@@ -30,6 +36,7 @@ import picocli.CommandLine.Option;
 public final class StandbyCommand extends CliCommand {
   private static final List<String> HEADINGS =
       List.of("member", "state", "revision", "lag (revisions)", "lag (seconds)");
+  private static final Set<String> WELL = Set.of("following", "promoted");
 
   @Command(
       description =
@@ -47,6 +54,9 @@ public final class StandbyCommand extends CliCommand {
     EndpointHttpClient http = new EndpointHttpClient(context().options());
     for (ClientEndpoint endpoint : context().endpoints()) {
       findings.addAll(FlagCheck.findings(http.get(endpoint, "/debug/vars")));
+      if (EtcdRelease.listsV2Keys(Objects.toString(http.get(endpoint, "/v2/keys/"), ""))) {
+        findings.add("No promotion is possible: " + StandbyException.V2_KEYS + ".");
+      }
     }
     out().print(text(summary) + "\n");
     findings.forEach(finding -> out().print("- " + text(finding) + "\n"));
@@ -58,7 +68,7 @@ public final class StandbyCommand extends CliCommand {
 
   @Command(
       description =
-          "Show how far each member is behind the source. Fails unless all follow it or are promoted.")
+          "Show how far each member is behind the source. Fails unless a promotion would now give a working cluster, or has given one.")
   int status() {
     MembersResponse response =
         context()
@@ -88,7 +98,11 @@ public final class StandbyCommand extends CliCommand {
               "Source: "
                   + text(known.getFirst().getSource())
                   + "\n"
+                  + describePromotion(known)
                   + TextTable.renderPlain(HEADINGS, rows));
+    }
+    if (response.getLeaderRevision() == 0) {
+      err().print("Error: the cluster has no leader; a majority of its members must be running\n");
     }
     for (MemberView member : members) {
       String error = member.getStatus().getStandby().getError();
@@ -98,10 +112,31 @@ public final class StandbyCommand extends CliCommand {
     }
     boolean allWell =
         known.size() == members.size()
+            && response.getLeaderRevision() != 0
             && known.stream()
                 .allMatch(
-                    status -> status.getError().isEmpty() && !status.getState().equals("loading"));
+                    status -> status.getError().isEmpty() && WELL.contains(status.getState()));
     return allWell ? 0 : CommandException.ERROR;
+  }
+
+  /** Only the leader knows the state of the source. */
+  private static String describePromotion(List<StandbyStatus> members) {
+    return members.stream()
+        .filter(StandbyStatus::hasPromotion)
+        .map(StandbyStatus::getPromotion)
+        .max(Comparator.comparing(PromotionStatus::getSourceState))
+        .map(promotion ->
+            "Promoted%s at %s, after revision %d.%s\n"
+                .formatted(
+                    promotion.getForced()
+                        ? " by force"
+                        : promotion.getRehearsal() ? " in a rehearsal" : "",
+                    Instant.ofEpochSecond(promotion.getTimeMillis() / 1000),
+                    promotion.getRevision(),
+                    promotion.getSourceState().isEmpty()
+                        ? ""
+                        : " The source is " + text(promotion.getSourceState()) + "."))
+        .orElse("");
   }
 
   private static List<String> row(MemberView member) {
@@ -147,12 +182,27 @@ public final class StandbyCommand extends CliCommand {
               paramLabel = "AMOUNT",
               description =
                   "With --force: raise the revision by this amount, and not by the clock.")
-          long bump) {
+          long bump,
+      @Option(
+              names = "--abort",
+              description =
+                  "Void an unfinished promotion for good, and then give the source its writes back.")
+          boolean abort) {
+    if (abort && force) {
+      throw CommandException.badArguments("--abort and --force are mutually exclusive");
+    }
+    if (abort) {
+      requireAbort();
+    }
     if (bump != 0 && !force) {
       throw CommandException.badArguments("--bump-revision requires --force");
     }
     PromoteStandbyRequest request =
-        PromoteStandbyRequest.newBuilder().setForce(force).setBumpRevision(bump).build();
+        PromoteStandbyRequest.newBuilder()
+            .setForce(force)
+            .setBumpRevision(bump)
+            .setAbort(abort)
+            .build();
     PromoteStandbyResponse response;
     try {
       response = callWithoutTimeout(stub -> stub.promoteStandby(request));
@@ -160,15 +210,43 @@ public final class StandbyCommand extends CliCommand {
       if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
         err()
             .print(
-                "If the promotion had begun, the source takes no writes. Repeat this command.\n");
+                "If the promotion had begun, the source takes no writes. Repeat this command"
+                    + (abort ? ".\n" : ", or run `standby promote --abort`.\n"));
       }
       throw e;
     }
-    context().printMessage(response, describe(response));
+    context().printMessage(response, abort ? describeAbort(response) : describe(response));
+  }
+
+  /** A member of 0.6 would ignore the field of the request, and promote. */
+  private void requireAbort() {
+    MembersResponse response =
+        context()
+            .callTidemark(
+                "standby",
+                connection -> connection.console().members(MembersRequest.getDefaultInstance()));
+    if (response.getMembersList().stream()
+        .anyMatch(member ->
+            member.getStatus().getMaxFeatureLevel() != 0
+                && member.getStatus().getMaxFeatureLevel() < 3)) {
+      throw CommandException.badFeature("--abort needs Tidemark 0.7 or later on every member");
+    }
+  }
+
+  private static String describeAbort(PromoteStandbyResponse response) {
+    return "Aborted. The source, %s, has no fence of this standby.\n"
+            .formatted(text(response.getSource()))
+        + (response.getUsersSkipped()
+            ? "Users or roles have changed while the source checked no permissions. Check them there, because the standby copies them now.\n"
+            : "");
   }
 
   private static String describe(PromoteStandbyResponse response) {
     String source = text(response.getSource());
+    if (response.getRehearsal()) {
+      return "Promoted in a rehearsal. The source, %s, is a standby itself, and goes on following a cluster that still takes writes.\nDelete this cluster after your tests.\n"
+          .formatted(source);
+    }
     if (response.getAlreadyPromoted()) {
       return "Already promoted. Stop the source, " + source + ", if it still runs.\n";
     }
@@ -177,16 +255,13 @@ public final class StandbyCommand extends CliCommand {
             ? describeLoss(response)
             : "Promoted at revision %d. Writes paused for %s s.\n"
                 .formatted(response.getRevision(), seconds(response.getPauseMillis()));
-    if (!response.getFenced()) {
-      return outcome
-          + "The source is not fenced. Keep it from returning, or both clusters will take writes.\n";
-    }
     return outcome
-        + "The source takes no writes, but still serves old reads and renews leases. Stop it now.\n"
-        + "Only to abandon this cluster and its new writes, stop it, and lift the fence:\n"
-        + "  etcdctl --endpoints="
-        + source
-        + " alarm disarm\n";
+        + (response.getFenced()
+            ? "The source takes no writes. Stop it now, so that its clients leave it.\n"
+            : "The source is not fenced. Keep it from returning: it would take writes until this cluster reaches it.\n")
+        + (response.getUsersSkipped()
+            ? "Users or roles have changed behind the fence, where the source checks no permissions. Those changes were not copied.\n"
+            : "");
   }
 
   private static String describeLoss(PromoteStandbyResponse response) {

@@ -32,6 +32,7 @@ import io.tidemark.api.tidemarkpb.HistoryRequest;
 import io.tidemark.api.tidemarkpb.ListQuotasRequest;
 import io.tidemark.api.tidemarkpb.MembersRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
+import io.tidemark.api.tidemarkpb.RevisionStampsRequest;
 import io.tidemark.api.tidemarkpb.RevisionTimeRequest;
 import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.api.tidemarkpb.UsageRequest;
@@ -216,6 +217,12 @@ final class ClusterRpcCases {
             PromoteStandbyRequest.getDefaultInstance(),
             RequiredAccess.ROOT,
             statusText(EtcdError.NOT_STANDBY)),
+        new RpcCase(
+            "RevisionStamps",
+            ConsoleGrpc.getRevisionStampsMethod(),
+            RevisionStampsRequest.newBuilder().setFirst(1).setLast(100).build(),
+            RequiredAccess.ROOT,
+            OK),
         new RpcCase(
             "History",
             ConsoleGrpc.getHistoryMethod(),

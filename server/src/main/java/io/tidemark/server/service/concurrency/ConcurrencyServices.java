@@ -18,8 +18,8 @@ import io.tidemark.api.v3lockpb.LockGrpc;
 import io.tidemark.api.v3lockpb.LockRequest;
 import io.tidemark.api.v3lockpb.UnlockRequest;
 import io.tidemark.api.v3lockpb.UnlockResponse;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.server.service.lease.LeaseGrantFactory;
@@ -38,7 +38,7 @@ public final class ConcurrencyServices implements AutoCloseable {
   private static final long CLEANUP_TIMEOUT_MILLIS = 300;
 
   private final ServiceContext context;
-  private final LeaderLossMonitor leaderLossMonitor;
+  private final StreamTerminator streamTerminator;
   private final WatchableStore watchableStore;
   private final LeaseGrantFactory grants;
   private final Set<WaiterCall> waiters = ConcurrentHashMap.newKeySet();
@@ -46,11 +46,11 @@ public final class ConcurrencyServices implements AutoCloseable {
 
   public ConcurrencyServices(
       ServiceContext context,
-      LeaderLossMonitor leaderLossMonitor,
+      StreamTerminator streamTerminator,
       WatchableStore watchableStore,
       LeaseGrantFactory grants) {
     this.context = context;
-    this.leaderLossMonitor = leaderLossMonitor;
+    this.streamTerminator = streamTerminator;
     this.watchableStore = watchableStore;
     this.grants = grants;
   }
@@ -97,8 +97,8 @@ public final class ConcurrencyServices implements AutoCloseable {
   }
 
   private void observe(LeaderRequest request, Responder responder) {
-    ObserveCall call = new ObserveCall(client(responder), request.getName(), leaderLossMonitor);
-    leaderLossMonitor.register(call, responder.headers());
+    ObserveCall call = new ObserveCall(client(responder), request.getName(), streamTerminator);
+    streamTerminator.register(call, responder.headers());
     call.start();
   }
 

@@ -7,7 +7,7 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.mvccpb.Event;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.mvcc.model.KeyRange;
-import io.tidemark.server.request.LeaderLossMonitor;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.rpc.Responder;
 import io.tidemark.watch.model.EncodedEvent;
 import java.util.List;
@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  * watches only the leader's key. All steps run sequentially on read threads. Backpressure from a
  * slow client pauses only this call's watch.
  */
-final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.TerminableStream {
+final class ObserveCall implements KeyWatcher.Listener, StreamTerminator.TerminableStream {
   private final LocalKvClient client;
 
   private final ByteString prefix;
   private final Responder responder;
-  private final LeaderLossMonitor leaderLossMonitor;
+  private final StreamTerminator streamTerminator;
   private final KeyWatcher watcher;
   private boolean hasLeader;
 
@@ -34,12 +34,12 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
   @GuardedBy("this")
   private @Nullable Runnable retry;
 
-  ObserveCall(LocalKvClient client, ByteString name, LeaderLossMonitor leaderLossMonitor) {
+  ObserveCall(LocalKvClient client, ByteString name, StreamTerminator streamTerminator) {
     this.client = client;
 
     this.prefix = WaitQueueKeys.prefix(name);
     this.responder = client.call();
-    this.leaderLossMonitor = leaderLossMonitor;
+    this.streamTerminator = streamTerminator;
     this.watcher = new KeyWatcher(client, client.streamAuthorizer(), this, responder::isReady);
   }
 
@@ -135,6 +135,6 @@ final class ObserveCall implements KeyWatcher.Listener, LeaderLossMonitor.Termin
 
   private void close() {
     watcher.close();
-    leaderLossMonitor.unregister(this);
+    streamTerminator.unregister(this);
   }
 }

@@ -14,7 +14,7 @@ import io.tidemark.common.flow.ClientAccount.Usage;
 import io.tidemark.common.flow.Limit;
 import io.tidemark.member.lease.LeaseResult;
 import io.tidemark.server.flow.Charge;
-import io.tidemark.server.request.LeaderLossMonitor;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
@@ -37,7 +37,7 @@ import java.util.function.Consumer;
  * requests (backpressure). Confined to the connection's event loop.
  */
 final class KeepAliveCall extends ServerCall.Listener<RawRequest>
-    implements LeaderLossMonitor.TerminableStream {
+    implements StreamTerminator.TerminableStream {
 
   private static final int MAX_PENDING_RENEWALS = 1024;
   static final int MAX_PENDING_PER_CLIENT = 8192;

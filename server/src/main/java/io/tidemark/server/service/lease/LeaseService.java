@@ -17,10 +17,10 @@ import io.tidemark.member.lease.LeaseManager;
 import io.tidemark.member.lease.LeaseResult;
 import io.tidemark.member.lease.Lessor;
 import io.tidemark.mvcc.ReadView;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.RepeatableRead;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
 import io.tidemark.server.rpc.Responder;
@@ -47,7 +47,7 @@ public final class LeaseService implements AutoCloseable {
   /** The heap that listing a lease takes: its entry in the sorted list, and its serialized ID. */
   private static final int LISTED_LEASE_BYTES = 56;
 
-  private final LeaderLossMonitor leaderLossMonitor;
+  private final StreamTerminator streamTerminator;
   private final ServiceContext context;
   private final LeaseManager leases;
   private final LeaseGrantFactory grantFactory;
@@ -55,10 +55,10 @@ public final class LeaseService implements AutoCloseable {
 
   public LeaseService(
       ServiceContext context,
-      LeaderLossMonitor leaderLossMonitor,
+      StreamTerminator streamTerminator,
       LeaseManager leases,
       LeaseGrantFactory grantFactory) {
-    this.leaderLossMonitor = leaderLossMonitor;
+    this.streamTerminator = streamTerminator;
     this.context = context;
     this.leases = leases;
     this.grantFactory = grantFactory;
@@ -207,14 +207,14 @@ public final class LeaseService implements AutoCloseable {
             this::unregister);
     openStreams.add(stream);
 
-    leaderLossMonitor.register(stream, metadata);
+    streamTerminator.register(stream, metadata);
     stream.start(metadata);
     return stream;
   }
 
   private void unregister(KeepAliveCall stream) {
     openStreams.remove(stream);
-    leaderLossMonitor.unregister(stream);
+    streamTerminator.unregister(stream);
   }
 
   private record RemainingTtl(long id, long millis) {}

@@ -8,7 +8,6 @@ import io.tidemark.api.etcdserverpb.SnapshotResponse;
 import io.tidemark.backup.SnapshotFileWriter;
 import io.tidemark.clusterconfig.types.GoDuration;
 import io.tidemark.common.metrics.BucketHistogram;
-import io.tidemark.member.store.LocalStore;
 import io.tidemark.mvcc.PinnedView;
 import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.flow.Charge;
@@ -84,16 +83,14 @@ final class SnapshotCall {
 
   private record Step(SnapshotFileWriter start, int bytes, ResponseCache.Entry pages) {}
 
-  /** Pins the latest applied state. May block. */
-  SnapshotCall(Executor executor, Responder responder, LocalStore store, String storageVersion) {
+  /** Pins a view. May block. */
+  SnapshotCall(Executor executor, Responder responder, ReadView view, String storageVersion) {
     this.executor = executor;
     this.responder = responder;
     this.storageVersion = storageVersion;
     this.memory = CallAttributes.memory(responder.attributes());
     this.heldBytes = memory.newCharge();
-    try (ReadView view = store.view()) {
-      this.pin = view.pinForBackup();
-    }
+    this.pin = view.pinForBackup();
   }
 
   /** Runs the first step, on a backup thread. */

@@ -5,6 +5,7 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.MaintenanceGrpc;
 import io.tidemark.common.flow.FairExecutor;
 import io.tidemark.common.metrics.BucketHistogram;
+import io.tidemark.mvcc.ReadView;
 import io.tidemark.server.request.ReadCall;
 import io.tidemark.server.request.RequiredPermission;
 import io.tidemark.server.request.ServiceContext;
@@ -57,7 +58,15 @@ public final class SnapshotRpcHandler implements AutoCloseable {
       responder.fail(rejection);
       return;
     }
-    new SnapshotCall(executor, responder, context.store(), storageVersion).start(durationSeconds);
+    SnapshotCall call;
+    try (ReadView view = context.store().completeView()) {
+      if (view == null) {
+        responder.fail(EtcdError.STANDBY_LOADING);
+        return;
+      }
+      call = new SnapshotCall(executor, responder, view, storageVersion);
+    }
+    call.start(durationSeconds);
   }
 
   /** Fails the running calls and waits up to two seconds for them to release their read views. */

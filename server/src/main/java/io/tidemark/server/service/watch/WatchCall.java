@@ -16,8 +16,8 @@ import io.tidemark.mvcc.model.KeyRange;
 import io.tidemark.server.flow.Charge;
 import io.tidemark.server.flow.ConnectionMemory;
 import io.tidemark.server.flow.ResponseWriter;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.StreamAuthorizer;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * <p>See also etcd's {@code sendLoop} and {@code recvLoop}.
  */
 final class WatchCall extends ServerCall.Listener<RawRequest>
-    implements LeaderLossMonitor.TerminableStream {
+    implements StreamTerminator.TerminableStream {
   private static final Logger LOG = LoggerFactory.getLogger(WatchCall.class);
   private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[] {0});
 

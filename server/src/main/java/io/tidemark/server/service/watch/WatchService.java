@@ -9,9 +9,9 @@ import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.WatchGrpc;
 import io.tidemark.common.metrics.BucketHistogram;
 import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
 import io.tidemark.server.request.StreamAuthorizer;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
 import io.tidemark.server.rpc.RawRequest;
@@ -25,7 +25,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Implements {@code etcdserverpb.Watch}. Watches are served from this member's store, whether or
- * not it is the leader. {@link LeaderLossMonitor} terminates the streams of clients that require a
+ * not it is the leader. {@link StreamTerminator} terminates the streams of clients that require a
  * leader.
  */
 public final class WatchService implements AutoCloseable {
@@ -35,7 +35,7 @@ public final class WatchService implements AutoCloseable {
   private final ResponseHeaders responseHeaders;
 
   private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
-  private final LeaderLossMonitor leaderLossMonitor;
+  private final StreamTerminator streamTerminator;
   private final BucketHistogram sendDelaySeconds = BucketHistogram.exponential(0.0001, 2, 18);
   private final ConcurrentHashMap<ScheduledExecutorService, WatchSendScheduler> schedulers =
       new ConcurrentHashMap<>();
@@ -44,12 +44,12 @@ public final class WatchService implements AutoCloseable {
   public WatchService(
       WatchableStore watchableStore,
       Authorizer authorizer,
-      LeaderLossMonitor leaderLossMonitor,
+      StreamTerminator streamTerminator,
       MethodRegistry methodRegistry,
       ResponseHeaders responseHeaders) {
     this.watchableStore = watchableStore;
     this.authorizer = authorizer;
-    this.leaderLossMonitor = leaderLossMonitor;
+    this.streamTerminator = streamTerminator;
     this.methodRegistry = methodRegistry;
     this.responseHeaders = responseHeaders;
   }
@@ -81,7 +81,7 @@ public final class WatchService implements AutoCloseable {
     WatchCall watch = new WatchCall(call, headers, this, eventLoop, schedulerFor(eventLoop));
     openCalls.add(watch);
 
-    leaderLossMonitor.register(watch, headers);
+    streamTerminator.register(watch, headers);
     if (authorizer.needsReadBarrier(headers) || authorizer.mayLagBehindAuthEnable(headers)) {
       // This member may not have applied the client's login or AuthEnable yet. Requests wait in the
       // transport until the read barrier completes.
@@ -126,6 +126,6 @@ public final class WatchService implements AutoCloseable {
 
   void unregister(WatchCall call) {
     openCalls.remove(call);
-    leaderLossMonitor.unregister(call);
+    streamTerminator.unregister(call);
   }
 }

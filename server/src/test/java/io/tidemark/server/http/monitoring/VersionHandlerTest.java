@@ -13,7 +13,7 @@ final class VersionHandlerTest {
   private static final String TIDEMARK_FIELDS =
       ",\"tidemark\":\""
           + TidemarkVersion.TIDEMARK
-          + "\",\"featureLevel\":7,\"minFeatureLevel\":1,\"maxFeatureLevel\":2}";
+          + "\",\"featureLevel\":7,\"minFeatureLevel\":1,\"maxFeatureLevel\":3}";
 
   private boolean decided;
   private final VersionHandler handler =

@@ -16,9 +16,9 @@ import io.tidemark.member.lease.LeaseResult;
 import io.tidemark.server.request.AuthenticationResult;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ReadExecutorSaturationTest;
 import io.tidemark.server.request.ServiceContext;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.rpc.CallClassifier;
 import io.tidemark.server.testing.FakeServerCall;
 import io.tidemark.server.testing.ServiceFixture;
@@ -131,11 +131,11 @@ final class KeepAliveFaultTest {
     Duration second = Duration.ofSeconds(1);
     try (SingleMemberCluster server = SingleMemberCluster.start(data, "--bcrypt-cost=4");
         ServiceFixture services = new ServiceFixture(server.member);
-        LeaderLossMonitor leaderLossMonitor = new LeaderLossMonitor("direct", () -> true, second);
+        StreamTerminator streamTerminator = new StreamTerminator("direct", () -> true, second);
         LeaseService leases =
             new LeaseService(
                 services.newContext(),
-                leaderLossMonitor,
+                streamTerminator,
                 server.member.raft().leases(),
                 new LeaseGrantFactory(second))) {
       leases.register(services.methodRegistry);

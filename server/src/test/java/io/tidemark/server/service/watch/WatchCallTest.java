@@ -24,8 +24,8 @@ import io.tidemark.mvcc.model.RevisionBatch;
 import io.tidemark.server.flow.MemoryPool;
 import io.tidemark.server.request.Authenticator;
 import io.tidemark.server.request.Authorizer;
-import io.tidemark.server.request.LeaderLossMonitor;
 import io.tidemark.server.request.ResponseHeaders;
+import io.tidemark.server.request.StreamTerminator;
 import io.tidemark.server.request.TokenProvider;
 import io.tidemark.server.rpc.CallAttributes;
 import io.tidemark.server.rpc.MethodRegistry;
@@ -90,8 +90,8 @@ final class WatchCallTest {
           error -> {
             throw new AssertionError(error);
           });
-  private final LeaderLossMonitor leaderLossMonitor =
-      new LeaderLossMonitor("calls", () -> true, Duration.ofHours(1));
+  private final StreamTerminator streamTerminator =
+      new StreamTerminator("calls", () -> true, Duration.ofHours(1));
   private final SteppedEventLoop loop = new SteppedEventLoop();
   private final SteppedServerCall.Buffers buffers = new SteppedServerCall.Buffers();
   private final List<SteppedServerCall> calls = new ArrayList<>();
@@ -110,7 +110,7 @@ final class WatchCallTest {
             () -> {
               throw new AssertionError("unexpected read barrier");
             });
-    service = new WatchService(store, authorizer, leaderLossMonitor, methodRegistry, HEADERS);
+    service = new WatchService(store, authorizer, streamTerminator, methodRegistry, HEADERS);
     service.register();
     var watch = methodRegistry.find(WatchGrpc.getWatchMethod().getFullMethodName());
     assertNotNull(watch);
@@ -121,7 +121,7 @@ final class WatchCallTest {
   @AfterEach
   void stop() {
     store.close();
-    leaderLossMonitor.close();
+    streamTerminator.close();
     loop.shutdownNow();
   }
 

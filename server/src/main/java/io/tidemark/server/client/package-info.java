@@ -1,5 +1,0 @@
-/** A member's connections to the client port of another cluster, which may be etcd or Tidemark. */
-@NullMarked
-package io.tidemark.server.client;
-
-import org.jspecify.annotations.NullMarked;
