@@ -4,6 +4,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CRL;
@@ -38,13 +40,19 @@ final class CertificateFile {
         String remedy =
             cause.matches("(?i).*(empty (issuer|subject)|subject field is empty).*")
                 ? "; issue it again with a subject such as /CN=NAME, from a CA that has one too"
-                : "";
+                : "; replace it with an intact copy";
         throw new CertificateException(
             "malformed certificate in " + file + ": " + cause + remedy, e);
       }
     }
     if (certificates.isEmpty()) {
-      throw new CertificateException("no certificate in " + file + "; it must be in PEM format");
+      String remedy =
+          Files.size(file) == 0
+              ? ""
+              : ", as UTF-8 or as UTF-16 with a byte order mark; convert DER with openssl x509"
+                  + " -inform DER, PKCS #7 with openssl pkcs7 -print_certs, and Base64 with base64 -d";
+      throw new CertificateException(
+          "no certificate in " + file + "; it must be in PEM format" + remedy);
     }
     return certificates.toArray(new X509Certificate[0]);
   }
@@ -64,7 +72,15 @@ final class CertificateFile {
   static Set<BigInteger> readRevokedSerials(Path file)
       throws IOException, GeneralSecurityException {
     Set<BigInteger> serials = new HashSet<>();
-    try (InputStream in = new ByteArrayInputStream(TlsFile.read(file))) {
+    byte[] contents = TlsFile.read(file);
+    String text = TlsFile.text(contents);
+    // The JDK reads DER and PEM, but needs ASCII, and a line break between two blocks.
+    byte[] crls =
+        text.contains("-----BEGIN")
+            ? text.replaceAll("\uFEFF?-----BEGIN", "\n-----BEGIN")
+                .getBytes(StandardCharsets.US_ASCII)
+            : contents;
+    try (InputStream in = new ByteArrayInputStream(crls)) {
       for (CRL crl : CertificateFactory.getInstance("X.509").generateCRLs(in)) {
         Set<? extends X509CRLEntry> entries = ((X509CRL) crl).getRevokedCertificates();
         if (entries != null) {

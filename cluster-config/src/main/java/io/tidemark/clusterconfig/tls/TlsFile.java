@@ -1,8 +1,8 @@
 package io.tidemark.clusterconfig.tls;
 
 import io.tidemark.clusterconfig.types.Redaction;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 
 /**
  * Reads a certificate, key or CRL file with descriptive errors. The JDK's exception messages often
@@ -38,14 +39,26 @@ final class TlsFile {
    */
   static List<String> pemBlocks(Path file, String label) throws IOException {
     return Pattern.compile("-----BEGIN (" + label + ")-----([^-]*)-----END \\1-----")
-        .matcher(new String(read(file), StandardCharsets.ISO_8859_1))
+        .matcher(text(read(file)))
         .results()
         .map(block -> block.group(2))
         .toList();
   }
 
+  /**
+   * Decodes a file in the encoding that a configuration file would have. Invalid bytes are
+   * replaced, which the YAML reader refuses to do, because Go allows any bytes between PEM blocks.
+   */
+  static String text(byte[] contents) throws IOException {
+    try (YamlUnicodeReader reader = new YamlUnicodeReader(new ByteArrayInputStream(contents))) {
+      var unused = reader.read(new char[0]); // selects the encoding
+      return new String(contents, reader.getEncoding());
+    }
+  }
+
+  /** Skips the escaped line breaks of a JSON string too, whose letters would pass as Base64. */
   static byte[] decode(String pemBlock) {
-    return Base64.getMimeDecoder().decode(pemBlock);
+    return Base64.getMimeDecoder().decode(pemBlock.replace("\\r", "").replace("\\n", ""));
   }
 
   static String describe(IOException failure) {
