@@ -184,7 +184,8 @@ public final class CertificateReloader implements AutoCloseable {
         cas,
         revoked,
         files.allowedCommonNames(),
-        files.allowedHostnames());
+        files.allowedHostnames(),
+        Set.of());
   }
 
   /**

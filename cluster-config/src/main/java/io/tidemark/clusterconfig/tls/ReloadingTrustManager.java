@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Accepts certificates that chain to a trusted CA, are not revoked and have an allowed name; a
- * server's must also match the host that was dialed. The policy may be replaced at any time, and
- * each check uses one policy throughout. Thread-safe.
+ * server's must also match the host that was dialed, unless it is pinned. The policy may be
+ * replaced at any time, and each check uses one policy throughout. Thread-safe.
  */
 final class ReloadingTrustManager extends X509ExtendedTrustManager {
   /**
@@ -26,13 +26,15 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager {
    * @param revokedSerials serial numbers of revoked certificates
    * @param allowedCommonNames the subject's common name must be one of these; empty allows all
    * @param allowedHostnames one of these must match a subject alternative name; empty allows all
+   * @param pinned server certificates that need not name the host; all other checks apply to them
    */
   record Policy(
       @Nullable CertificateVerifier verifier,
       List<X509Certificate> acceptedIssuers,
       Set<BigInteger> revokedSerials,
       List<String> allowedCommonNames,
-      List<String> allowedHostnames) {}
+      List<String> allowedHostnames,
+      Set<X509Certificate> pinned) {}
 
   private volatile Policy policy;
 
@@ -98,7 +100,9 @@ final class ReloadingTrustManager extends X509ExtendedTrustManager {
     CertificateVerifier verifier = policy.verifier();
     if (verifier != null) {
       verifier.verify(chain, usage);
-      if (host != null && !SubjectNames.matchesHost(chain[0], host)) {
+      if (host != null
+          && !policy.pinned().contains(chain[0])
+          && !SubjectNames.matchesHost(chain[0], host)) {
         throw CertificateVerifier.failure(
             "certificate is not valid for " + host + "; add it to the subject alternative names");
       }
