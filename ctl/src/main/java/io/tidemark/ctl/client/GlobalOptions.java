@@ -1,5 +1,6 @@
 package io.tidemark.ctl.client;
 
+import io.tidemark.clusterconfig.PasswordFile;
 import io.tidemark.clusterconfig.types.DnsRecords;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
@@ -226,7 +227,8 @@ public final class GlobalOptions {
   synchronized String userPassword() {
     if (password.isEmpty() && !passwordFile.isEmpty()) {
       try {
-        password = Files.readString(Path.of(passwordFile)).replaceFirst("[\r\n]+\\z", "");
+        Path file = Path.of(passwordFile);
+        password = PasswordFile.decode(file, Files.readAllBytes(file));
       } catch (IOException e) {
         throw CommandException.badArguments("cannot read --password-file: " + e);
       }

@@ -22,7 +22,7 @@ record SourceTls(TrustManager trust, @Nullable KeyManager key) {
     Path key = config.keyFile();
     try {
       return new SourceTls(
-          ClientTls.trustManager(config.caFile()),
+          ClientTls.pinningTrustManager(config.caFile()),
           cert == null || key == null ? null : ClientTls.keyManager(cert, key));
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException(
