@@ -73,7 +73,7 @@ final class LeaderTasks {
    * Returns the status of a standby. It has an error unless a promotion would now give a cluster
    * that works.
    *
-   * @param lag this member's lag, with the state {@code disconnected} and an error if it does not
+   * @param lag this member's lag, with a state and an error if it does not
    *     reach the source
    */
   StandbyStatus status(Standby.Active standby, StandbyStatus lag) {
@@ -86,6 +86,8 @@ final class LeaderTasks {
       state = lag.getState();
     } else if (standby instanceof Standby.Loading || follower.isLoading()) {
       state = "loading";
+    } else if (following.failure().isPresent()) {
+      state = "failing";
     } else if (lag.getSourceRevision() == 0 || lag.getLagMillis() > MAX_LAG.toMillis()) {
       state = "catching up";
     } else {

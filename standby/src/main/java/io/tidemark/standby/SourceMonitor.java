@@ -28,12 +28,13 @@ import org.jspecify.annotations.Nullable;
 final class SourceMonitor implements Runnable {
   private static final Duration INTERVAL = Duration.ofMillis(500);
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofMillis(100);
+  private static final Duration PAUSE_AFTER_REFUSAL = Duration.ofSeconds(2);
 
   private final MemberCluster local;
   private final SourceConnector connector;
   private final LagTracker lag = new LagTracker(System.nanoTime());
   private final Semaphore requested = new Semaphore(0);
-  private volatile String error = "";
+  private volatile LeaderTask.@Nullable Failure failure;
   private volatile @Nullable SourceConnection connection;
 
   /** Completed by the first read that has not started yet; null if nobody waits for it. */
@@ -79,24 +80,24 @@ final class SourceMonitor implements Runnable {
     }
     SourceConnection current = connection;
     if (current == null) {
-      return failure(error);
+      return unavailable("it has no connection to its source");
     }
     try {
       boolean settled =
           current.leases(List.of(id)).getFirst().getTTL() == 0
               || local.await(arrived, LeaderTasks.MAX_LAG);
-      return settled ? Optional.empty() : failure("it lags too far");
+      return settled ? Optional.empty() : unavailable("it lags too far");
     } catch (StatusRuntimeException e) {
-      return failure(StandbyException.describe(e));
+      return unavailable(StandbyException.describe(e));
     }
   }
 
   /** Returns a status with the lag, and with the error if the source does not respond. */
   StandbyStatus status() {
-    String failure = error;
+    LeaderTask.Failure last = failure;
     return lag.status(local.store().completeRevision(), System.nanoTime())
-        .setState(failure.isEmpty() ? "" : "disconnected")
-        .setError(failure)
+        .setState(last == null ? "" : last.isOutage() ? "disconnected" : "failing")
+        .setError(last == null ? "" : last.text())
         .build();
   }
 
@@ -126,24 +127,24 @@ final class SourceMonitor implements Runnable {
     try {
       long revision = readRevision();
       lag.onSample(revision, local.store().completeRevision(), System.nanoTime());
-      error = "";
+      failure = null;
       if (!barrier.isDone()) {
         Futures.logFailure(
             local
                 .when(() -> local.hasReached(revision), LeaderTasks.MAX_LAG)
                 .thenAccept(reached ->
-                    barrier.complete(reached ? Optional.empty() : failure("it lags too far"))));
+                    barrier.complete(reached ? Optional.empty() : unavailable("it lags too far"))));
       }
     } catch (IOException | RuntimeException e) {
       disconnect();
       lag.onFailure();
-      error =
-          StandbyException.isOutage(e)
-              ? "the source does not respond; if it is lost, `standby promote --force` takes over (%s)"
-                  .formatted(StandbyException.describe(e))
-              : StandbyException.describe(e);
-      barrier.complete(failure(error));
-      var unused = local.await(() -> !local.isActive(), PAUSE_AFTER_FAILURE);
+      String cause = StandbyException.describe(e);
+      boolean isOutage = StandbyException.isOutage(e);
+      failure = new LeaderTask.Failure(isOutage ? "the source does not respond (" + cause + "); if it is lost, take over with `standby promote --force`" : cause, isOutage);
+      barrier.complete(unavailable(cause));
+      // Each new connection costs the source a login.
+      boolean isRefused = !isOutage && local.obstacle().isEmpty();
+      var unused = local.await(() -> !local.isActive(), isRefused ? PAUSE_AFTER_REFUSAL : PAUSE_AFTER_FAILURE);
     }
   }
 
@@ -162,7 +163,7 @@ final class SourceMonitor implements Runnable {
     return current.revision();
   }
 
-  private Optional<Status> failure(String cause) {
+  private Optional<Status> unavailable(String cause) {
     return local.isActive()
         ? Optional.of(
             Status.UNAVAILABLE.withDescription(

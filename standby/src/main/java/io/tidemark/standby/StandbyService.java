@@ -198,7 +198,7 @@ public final class StandbyService implements AutoCloseable {
     }
     boolean isOpen = local.store().revision() > 1;
     try (SourceConnection connection = new SourceConnector(source, local).connect()) {
-      isOpen |= !connection.member().authStatus().getEnabled();
+      isOpen |= !UserCopier.hasUsers(connection);
     } catch (StatusRuntimeException | StandbyException unreachable) {
       // The status will report it.
     }

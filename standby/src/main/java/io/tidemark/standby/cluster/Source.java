@@ -9,7 +9,7 @@ public interface Source {
   List<String> urls();
 
   /**
-   * Connects to a member, and logs in.
+   * Returns a connection to a member.
    *
    * @param round the number of earlier attempts at this URL; each takes the next address of its
    *     host

@@ -27,7 +27,15 @@ public record SourceConnection(
     return header().getRevision();
   }
 
+  /** Fails on a release that cannot be followed. Even that gives one snapshot without harm. */
+  static void requireSupported(EtcdRelease release, LocalCluster local) {
+    if (local.progress().loadedIndex() != 0) {
+      release.refusal().ifPresent(StandbyException::refuse);
+    }
+  }
+
   private ResponseHeader header() {
+    requireSupported(release, local);
     long stored = local.store().revision();
     Standby standby = local.standby();
     long copied =

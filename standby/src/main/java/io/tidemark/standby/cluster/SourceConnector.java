@@ -70,7 +70,8 @@ public final class SourceConnector {
     SourceMember member = source.dial(url, attempt / urls.size());
     try {
       EtcdRelease release = new EtcdRelease(member.state().version());
-      release.refusal().ifPresent(StandbyException::refuse);
+      SourceConnection.requireSupported(release, local);
+      member.logIn();
       SourceConnection connection =
           new SourceConnection(member, local, String.join(",", urls), release, member.timeline());
       found.put(connection.identify().getClusterId(), connection);

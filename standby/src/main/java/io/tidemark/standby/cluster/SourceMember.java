@@ -37,6 +37,9 @@ public interface SourceMember extends AutoCloseable {
     STANDBY
   }
 
+  /** Logs in, if the standby has a password and has not. Adds an entry to the source's log. */
+  void logIn();
+
   /** Returns the header of a linearizable read. */
   ResponseHeader header();
 

@@ -1,5 +1,7 @@
 package io.tidemark.standby.copy;
 
+import io.tidemark.standby.cluster.StandbyException;
+
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.logpb.StandbyCommand.Follow;
 import io.tidemark.api.mvccpb.Event;
@@ -60,6 +62,7 @@ public final class RevisionFollower {
           }) {
         if (action instanceof CatchUpPolicy.Load(String reason)) {
           load(source, reason, checkpoint);
+          source.release().refusal().ifPresent(StandbyException::refuse);
         }
         long before = local.store().revision();
         String reason = follow(source, watch, checkpoint);

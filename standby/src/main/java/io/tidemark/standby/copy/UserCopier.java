@@ -17,16 +17,24 @@ public record UserCopier(SourceConnection source) {
       "the source admits only clients with a certificate, but this standby would show its keys to anyone, and let anyone fence it; serve the standby's client URLs with https, --client-cert-auth and --trusted-ca-file, or enable authentication on the source";
 
   /** Fails if the standby would publish a source that only its client certificates protect. */
-  public static void requireProtection(SourceConnection source) {
-    if (source.local().settings().exposesSource() && !source.member().authStatus().getEnabled()) {
+  static void requireProtection(SourceConnection source) {
+    if (source.local().settings().exposesSource() && !hasUsers(source)) {
       throw new StandbyException(UNPROTECTED);
     }
   }
 
+  /** Returns whether the source has authentication enabled. */
+  public static boolean hasUsers(SourceConnection source) {
+    source.release().refusal().ifPresent(StandbyException::refuse);
+    return source.member().authStatus().getEnabled();
+  }
+
   /** Copies the users if they have changed. Returns false if the changes may not be copied. */
   public boolean level() throws IOException {
-    requireProtection(source);
     AuthStatusResponse status = source.member().authStatus();
+    if (source.local().settings().exposesSource() && !status.getEnabled()) {
+      throw new StandbyException(UNPROTECTED);
+    }
     if (!isBehind(status.getAuthRevision(), status.getEnabled())) {
       return true;
     }

@@ -58,14 +58,7 @@ public final class GrpcSource implements Source {
   GrpcSourceMember dial(URI uri, int round) throws IOException {
     SourceTls tls = SourceTls.read(config); // the files may have been renewed
     EtcdChannel channel = new EtcdChannel(uri, round, tls.forGrpc(), TIMEOUTS);
-    GrpcSourceMember member = new GrpcSourceMember(this, uri, round, channel, tls);
-    try {
-      member.logIn();
-      return member;
-    } catch (RuntimeException e) {
-      member.close();
-      throw e;
-    }
+    return new GrpcSourceMember(this, uri, round, channel, tls);
   }
 
   StandbyConfig config() {

@@ -95,6 +95,7 @@ final class GrpcSourceMember implements SourceMember {
   private final EtcdChannel connection;
   private final SourceTls tls;
   private volatile @Nullable String timeline;
+  private volatile boolean loggedIn;
   private volatile boolean hasStamps = true;
 
   GrpcSourceMember(GrpcSource source, URI url, int round, EtcdChannel connection, SourceTls tls) {
@@ -110,10 +111,17 @@ final class GrpcSourceMember implements SourceMember {
     return StandbyCalls.mark(connection.channel());
   }
 
-  /** Logs in, if the standby has a password. */
-  void logIn() {
+  @Override
+  public void logIn() {
+    if (!loggedIn) {
+      renewToken();
+    }
+  }
+
+  private void renewToken() {
     Password password = source.config().password();
     if (password != null) {
+      loggedIn = true;
       connection.authenticate(
           source.config().user(),
           password.value(),
@@ -129,7 +137,7 @@ final class GrpcSourceMember implements SourceMember {
       if (NEED_A_LOGIN.stream().noneMatch(error -> StandbyException.is(e, error))) {
         throw e;
       }
-      logIn();
+      renewToken();
       return rpc.apply(newStub.apply(channel()).withDeadlineAfter(timeout));
     }
   }
@@ -335,6 +343,7 @@ final class GrpcSourceMember implements SourceMember {
   @Override
   public SnapshotContents snapshot() throws IOException {
     try (GrpcSourceMember other = source.dial(url, round)) {
+      other.logIn();
       ResponseHeader expected = header();
       ResponseHeader actual = other.header();
       if (actual.getClusterId() != expected.getClusterId()
