@@ -73,8 +73,7 @@ final class LeaderTasks {
    * Returns the status of a standby. It has an error unless a promotion would now give a cluster
    * that works.
    *
-   * @param lag this member's lag, with a state and an error if it does not
-   *     reach the source
+   * @param lag this member's lag, with a state and an error if it does not reach the source
    */
   StandbyStatus status(Standby.Active standby, StandbyStatus lag) {
     String state;

@@ -140,11 +140,20 @@ final class SourceMonitor implements Runnable {
       lag.onFailure();
       String cause = StandbyException.describe(e);
       boolean isOutage = StandbyException.isOutage(e);
-      failure = new LeaderTask.Failure(isOutage ? "the source does not respond (" + cause + "); if it is lost, take over with `standby promote --force`" : cause, isOutage);
+      failure =
+          new LeaderTask.Failure(
+              isOutage
+                  ? "the source does not respond ("
+                      + cause
+                      + "); if it is lost, take over with `standby promote --force`"
+                  : cause,
+              isOutage);
       barrier.complete(unavailable(cause));
       // Each new connection costs the source a login.
       boolean isRefused = !isOutage && local.obstacle().isEmpty();
-      var unused = local.await(() -> !local.isActive(), isRefused ? PAUSE_AFTER_REFUSAL : PAUSE_AFTER_FAILURE);
+      var unused =
+          local.await(
+              () -> !local.isActive(), isRefused ? PAUSE_AFTER_REFUSAL : PAUSE_AFTER_FAILURE);
     }
   }
 

@@ -128,6 +128,7 @@ final class ModuleDependenciesTest {
           "backup",
           "member.datadir",
           "standby.cluster",
+          "statemachine.cluster",
           "clusterconfig",
           "mvcc.model");
 

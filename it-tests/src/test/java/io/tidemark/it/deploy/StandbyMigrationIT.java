@@ -65,9 +65,17 @@ final class StandbyMigrationIT {
       awaitWrites(20);
       assertTrue(documented(guide, "status", standby.endpoints()).contains("following"));
       assertTrue(documented(guide, "verify", standby.endpoints()).startsWith("Equal at revision"));
+      ProcessCluster rehearsal =
+          clusters.startEmbedded(
+              ClusterSpec.of(1, Product.TIDEMARK)
+                  .flags("--standby-of=http://" + standby.endpoint(0)));
+      assertTrue(documented(guide, "promote", rehearsal.endpoints()).contains("rehearsal"));
+      rehearsal.client(0).put("rehearsed", "").orThrow();
+      rehearsal.kill(0);
+      awaitWrites(5);
       String promoted = documented(guide, "promote", standby.endpoints());
       System.out.print(promoted);
-      assertTrue(promoted.contains("etcdctl --endpoints=" + source + " alarm disarm"), promoted);
+      assertTrue(promoted.contains("The source takes no writes"), promoted);
       etcd.kill(0);
       awaitWrites(20);
     } finally {

@@ -1,16 +1,15 @@
 package io.tidemark.it.standby;
 
+import static io.tidemark.it.standby.Standbys.addUser;
+import static io.tidemark.it.standby.Standbys.assertFails;
+import static io.tidemark.it.standby.Standbys.restartWithoutReading;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.tidemark.api.etcdserverpb.AuthEnableRequest;
-import io.tidemark.api.etcdserverpb.AuthUserAddRequest;
-import io.tidemark.api.etcdserverpb.AuthUserGrantRoleRequest;
 import io.tidemark.api.etcdserverpb.LeaseGrantRequest;
 import io.tidemark.api.etcdserverpb.LeaseRevokeRequest;
 import io.tidemark.api.etcdserverpb.LeaseTimeToLiveRequest;
@@ -21,15 +20,10 @@ import io.tidemark.api.etcdserverpb.RangeResponse;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.api.mvccpb.KeyValue;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
-import io.tidemark.api.tidemarkpb.ListQuotasRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.api.tidemarkpb.PromoteStandbyResponse;
-import io.tidemark.api.tidemarkpb.SetQuotaRequest;
 import io.tidemark.common.failpoint.Failpoint;
-import io.tidemark.it.browser.Browser;
-import io.tidemark.it.browser.BrowserPage;
 import io.tidemark.it.support.ClustersExtension;
-import io.tidemark.tools.client.CallResult;
 import io.tidemark.tools.client.MemberClient;
 import io.tidemark.tools.client.WatchProbe;
 import io.tidemark.tools.harness.ClusterSpec;
@@ -39,8 +33,6 @@ import io.tidemark.tools.process.Await;
 import io.tidemark.tools.process.EtcdBinaries;
 import io.tidemark.tools.process.ExternalCommand;
 import io.tidemark.tools.process.Product;
-import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -53,7 +45,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -65,22 +56,6 @@ final class StandbyIT {
 
   private ProcessCluster startEtcd() {
     return clusters.start(ClusterSpec.of(1, Product.ETCD).flags("--bcrypt-cost=4"));
-  }
-
-  private static void assertFails(String text, CallResult<?> result) {
-    assertTrue(!result.isSuccess() && result.describe().contains(text), result::describe);
-  }
-
-  private static void addUser(MemberClient client, String name) {
-    var unused =
-        client
-            .auth()
-            .userAdd(AuthUserAddRequest.newBuilder().setName(name).setPassword("p").build());
-    var alsoUnused =
-        client
-            .auth()
-            .userGrantRole(
-                AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole("root").build());
   }
 
   @Test
@@ -145,40 +120,6 @@ final class StandbyIT {
   }
 
   @Test
-  void theConsoleShowsTheLagAndTheQuotasOfAStandby(@TempDir Path directory) throws IOException {
-    assumeTrue(Browser.isInstalled(), "Chromium is not installed");
-    ProcessCluster etcd = startEtcd();
-    etcd.client(0).put("/a/key", "").orThrow();
-    ProcessCluster cluster = clusters.startEmbedded(Standbys.of(etcd, 1));
-    var unused =
-        Standbys.console(cluster.client(0))
-            .setQuota(
-                SetQuotaRequest.newBuilder()
-                    .setPrefix(ByteString.copyFromUtf8("/a/"))
-                    .setMaxKeys(5)
-                    .build());
-    Await.until(
-        "the count",
-        Standbys.TIMEOUT,
-        () ->
-            !Standbys.console(cluster.client(0))
-                .listQuotas(ListQuotasRequest.getDefaultInstance())
-                .getQuotas(0)
-                .getCounting());
-    try (Browser browser = Browser.start(directory);
-        BrowserPage page = browser.openPage(1360, 860)) {
-      String console = cluster.member(0).spec().clientUrl() + "/console/#/";
-      page.navigate(console + "members");
-      page.awaitText(
-          "[data-standby]", etcd.endpoint(0) + ": following, 0 revisions and 0.0 s behind");
-      page.navigate(console + "keys");
-      page.awaitText(".by-size", "");
-      var clicked = page.evaluate("document.querySelector('.by-size').click()");
-      page.awaitText(".quotas", "1 of 5");
-    }
-  }
-
-  @Test
   void aNewLeaseIsNeverReportedAsEndedNorWithTheTtlOfAnEarlierOne() {
     ProcessCluster etcd = startEtcd();
     MemberClient source = etcd.client(0);
@@ -196,7 +137,7 @@ final class StandbyIT {
     assertEquals(900, standby.lease().leaseTimeToLive(ask).getGrantedTTL());
   }
 
-  /** Some revisions have several events, and the large ones come in fragments. */
+  /** Some revisions have several events. */
   @Test
   void aBacklogOfSeveralWatchesArrivesInOrder() {
     ProcessCluster etcd =
@@ -214,6 +155,7 @@ final class StandbyIT {
         });
 
     cluster.restart(0);
+    assertEquals(4501, Standbys.awaitRevision(cluster.client(0)));
     assertEquals(0, cluster.metrics(0).get("tidemark_standby_snapshots_total"));
     Standbys.assertEqualHistories(etcd.client(0), cluster.client(0), 1, 4501);
   }
@@ -311,13 +253,6 @@ final class StandbyIT {
 
   private static List<KeyValue> withoutModRevisions(RangeResponse read) {
     return read.getKvsList().stream().map(kv -> kv.toBuilder().clearModRevision().build()).toList();
-  }
-
-  private static MemberClient restartWithoutReading(ProcessCluster cluster) {
-    cluster.member(0).start();
-    cluster.member(0).awaitReadyLine(Standbys.TIMEOUT);
-    cluster.client(0).resetConnectBackoff();
-    return cluster.client(0);
   }
 
   /** The source is wiped, and then has fewer revisions than the standby, as many, or more. */

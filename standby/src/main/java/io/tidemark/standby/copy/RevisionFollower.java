@@ -1,7 +1,5 @@
 package io.tidemark.standby.copy;
 
-import io.tidemark.standby.cluster.StandbyException;
-
 import io.tidemark.api.logpb.StandbyCommand;
 import io.tidemark.api.logpb.StandbyCommand.Follow;
 import io.tidemark.api.mvccpb.Event;
@@ -12,6 +10,7 @@ import io.tidemark.mvcc.model.StoredRecord;
 import io.tidemark.standby.cluster.LocalCluster;
 import io.tidemark.standby.cluster.SourceConnection;
 import io.tidemark.standby.cluster.SourceWatch;
+import io.tidemark.standby.cluster.StandbyException;
 import io.tidemark.statemachine.stamp.StampTable;
 import io.tidemark.statemachine.standby.Standby;
 import java.io.IOException;

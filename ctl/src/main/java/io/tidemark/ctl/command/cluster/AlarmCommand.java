@@ -7,9 +7,11 @@ import io.tidemark.api.etcdserverpb.AlarmResponse;
 import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.ctl.command.CliCommand;
+import io.tidemark.statemachine.cluster.FenceAlarm;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The {@code alarm list|disarm} commands. */
@@ -21,12 +23,25 @@ public final class AlarmCommand extends CliCommand {
     context().printer().alarms(context().call(AlarmCommand::active));
   }
 
-  @Command(description = "Disarm all alarms.")
-  void disarm(@Parameters(arity = "0..*", hidden = true) @Nullable List<String> args) {
+  @Command(description = "Disarm all alarms, except the fence of a standby.")
+  void disarm(
+      @Option(
+              names = "--lift-fence",
+              description =
+                  "Also lift a fence. Only for a standby that will never run again, because both clusters would take writes.")
+          boolean liftFence,
+      @Parameters(arity = "0..*", hidden = true) @Nullable List<String> args) {
     rejectArguments(args, "disarm");
     try (ClusterConnection connection = context().connect()) {
       AlarmResponse.Builder disarmed = AlarmResponse.newBuilder();
       for (AlarmMember alarm : active(connection).getAlarmsList()) {
+        if (FenceAlarm.isFence(alarm) && !liftFence) {
+          err()
+              .print(
+                  "The alarm of %x stays: it is the fence of a standby. To lift it, run `standby promote --abort` on that standby.\n"
+                      .formatted(alarm.getMemberID()));
+          continue;
+        }
         AlarmRequest request =
             AlarmRequest.newBuilder()
                 .setAction(AlarmAction.DEACTIVATE)

@@ -21,6 +21,7 @@ import io.tidemark.ctl.cli.CommandException;
 import io.tidemark.ctl.cli.GoFormat;
 import io.tidemark.ctl.client.ClusterConnection;
 import io.tidemark.standby.cluster.EtcdRelease;
+import io.tidemark.statemachine.cluster.FenceAlarm;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -97,6 +98,11 @@ final class Preflight {
     }
     for (AlarmMember alarm :
         source.maintenance().alarm(AlarmRequest.getDefaultInstance()).getAlarmsList()) {
+      if (FenceAlarm.isFence(alarm)) {
+        add(
+            "A standby has fenced this cluster: use that standby, or run `standby promote --abort` on it.");
+        continue;
+      }
       add("Member %x has a %s alarm: resolve it first.", alarm.getMemberID(), alarm.getAlarm());
     }
   }

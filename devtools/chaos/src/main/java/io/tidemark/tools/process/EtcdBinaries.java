@@ -30,6 +30,11 @@ public final class EtcdBinaries {
     return path(REFERENCE, "etcd");
   }
 
+  /** Returns the path of the server binary of etcd 3.5, which a standby must follow too. */
+  public static Path oldEtcd() {
+    return Path.of(path("etcd-3.5", "etcd"));
+  }
+
   /** Returns an etcdctl command with the given arguments. */
   public static ExternalCommand etcdctl(String... arguments) {
     return binary(REFERENCE, "etcdctl").withArgs(arguments);
