@@ -98,6 +98,7 @@ nav:
       - reference/api.md
       - reference/metrics.md
       - reference/limits.md
+      - reference/standby.md
       - reference/compatibility.md
       - Security model: SECURITY.md
       - Changelog: CHANGELOG.md

@@ -641,7 +641,7 @@ final class FlagRegistry {
     urlsFlag(
         "standby-of",
         "",
-        "Make a new cluster a standby of the etcd or Tidemark cluster at these client URLs. Set it on all members. Ignored after the promotion. Not an etcd flag.");
+        "Make a new cluster a standby of the etcd or Tidemark cluster at these client URLs. Set it on all members. After the promotion, the cluster keeps that source fenced until the flag is removed. Not an etcd flag.");
     textFlag(
         "standby-cacert",
         "",

@@ -96,6 +96,7 @@ final class UnimplementedRpcsTest {
           "tidemarkpb.Console/ListQuotas",
           "tidemarkpb.Console/VerifyStandby",
           "tidemarkpb.Console/PromoteStandby",
+          "tidemarkpb.Console/AbortPromotion",
           "tidemarkpb.Console/RevisionStamps",
           "tidemarkpb.Console/RevisionTime",
           "grpc.health.v1.Health/Check",

@@ -240,21 +240,30 @@ public final class StandbyService implements AutoCloseable {
         });
   }
 
-  /** Like {@link #verify}, but promotes the standby or aborts its promotion. */
+  /** Like {@link #verify}, but aborts a promotion. It does not wait for a command in progress. */
+  public CompletableFuture<PromoteStandbyResponse.Builder> abort(BooleanSupplier abandoned) {
+    return runCommand(
+        threads,
+        abandoned,
+        driver -> {
+          if (local.standby() instanceof Standby.Promoted) {
+            throw new StandbyException(
+                "the promotion has completed, so this cluster takes writes and the source must stay fenced; move the clients here, and stop the source");
+          }
+          requireActive();
+          return driver.abort().setSource(local.progress().source().getUrls());
+        });
+  }
+
+  /** Like {@link #verify}, but promotes the standby. */
   public CompletableFuture<PromoteStandbyResponse.Builder> promote(
       PromoteStandbyRequest request, BooleanSupplier abandoned) {
-    // An abort must not wait for the promotion that it is to end.
-    return runCommand(
-        request.getAbort() ? threads : oneAtATime, abandoned, driver -> promote(driver, request));
+    return runCommand(oneAtATime, abandoned, driver -> promote(driver, request));
   }
 
   private PromoteStandbyResponse.Builder promote(
       PromotionDriver driver, PromoteStandbyRequest request) throws IOException {
     if (local.standby() instanceof Standby.Promoted promoted) {
-      if (request.getAbort()) {
-        throw new StandbyException(
-            "the promotion has completed, so this cluster takes writes and the source must stay fenced; move the clients here, and stop the source");
-      }
       return PromoteStandbyResponse.newBuilder()
           .setSource(promoted.progress().source().getUrls())
           .setRehearsal(promoted.promotion().getRehearsal())
@@ -266,7 +275,7 @@ public final class StandbyService implements AutoCloseable {
     }
     StandbyStatus last = status().orElseThrow();
     PromoteStandbyResponse.Builder response =
-        driver.run(request, last.getSourceRevision()).setSource(last.getSource());
+        driver.promote(request, last.getSourceRevision()).setSource(last.getSource());
     return request.getForce() ? response.setLastStatus(last) : response;
   }
 

@@ -144,7 +144,7 @@ final class StandbySimulation implements AutoCloseable {
     upset();
 
     if (scenario == Scenario.DIVERGED) {
-      run(PromoteStandbyRequest.newBuilder().setForce(true));
+      run("promote --force");
     }
     boolean aborted = promoteOrAbort();
     threads.pause(network.upTo(10_000));
@@ -153,7 +153,7 @@ final class StandbySimulation implements AutoCloseable {
     if (aborted) {
       checkAborted();
       if (canBePromoted()) {
-        assertEquals("", run(PromoteStandbyRequest.newBuilder()), "a promotion without a fault");
+        assertEquals("", run("promote"), "a promotion without a fault");
       }
     }
     if (!cluster.isActive()) {
@@ -208,7 +208,7 @@ final class StandbySimulation implements AutoCloseable {
 
   /** Returns whether the operator has given up, and the abort has been confirmed. */
   private boolean promoteOrAbort() {
-    String error = run(PromoteStandbyRequest.newBuilder());
+    String error = run("promote");
     callsOfFirstPromotion = calls;
     boolean aborts = false;
     for (int tries = 0; !error.isEmpty() && cluster.isActive(); tries++) {
@@ -219,14 +219,17 @@ final class StandbySimulation implements AutoCloseable {
       }
       aborts |= tries >= 3 || (error.contains(ABORT_ADVICE) && random.nextInt(3) == 0);
       threads.pause(network.upTo(2000));
-      error = run(PromoteStandbyRequest.newBuilder().setAbort(aborts));
+      error = run(aborts ? "promote --abort" : "promote");
     }
     return aborts && error.isEmpty();
   }
 
   /** Runs a command on the member, and returns its error or an empty string. */
-  private String run(PromoteStandbyRequest.Builder request) {
-    log("the operator runs promote " + request.toString().strip());
+  private String run(String words) {
+    log("the operator runs " + words);
+    boolean aborts = words.endsWith("--abort");
+    PromoteStandbyRequest request =
+        PromoteStandbyRequest.newBuilder().setForce(words.endsWith("--force")).build();
     AtomicReference<String> error =
         new AtomicReference<>("the member has died; repeat, or run " + ABORT_ADVICE);
     command =
@@ -234,10 +237,10 @@ final class StandbySimulation implements AutoCloseable {
           try (PromotionDriver driver = new PromotionDriver(cluster, source, () -> {})) {
             cluster.catchUp();
             if (cluster.isActive()) {
-              var unused = driver.run(request.build(), 0);
+              var unused = aborts ? driver.abort() : driver.promote(request, 0);
               error.set("");
             } else {
-              error.set(request.getAbort() ? "already promoted" : "");
+              error.set(aborts ? "already promoted" : "");
             }
           } catch (IOException | StatusRuntimeException | StandbyException e) {
             error.set(StandbyException.describe(e));

@@ -13,6 +13,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.common.base.Throwables;
 import io.tidemark.api.etcdserverpb.AuthDisableRequest;
 import io.tidemark.api.etcdserverpb.AuthEnableRequest;
+import io.tidemark.api.etcdserverpb.CompactionRequest;
+import io.tidemark.api.etcdserverpb.KVGrpc;
+import io.tidemark.api.etcdserverpb.RangeRequest;
 import io.tidemark.api.etcdserverpb.TxnRequest;
 import io.tidemark.common.failpoint.Failpoint;
 import io.tidemark.it.support.ClustersExtension;
@@ -118,6 +121,33 @@ final class StandbySourceIT {
     } finally {
       Failpoint.BEFORE_LOAD_PART.disable();
     }
+  }
+
+  /** After a large revision, the watch starts with the next one, which is the compact revision. */
+  @Test
+  void aDeletionThatOldEtcdLeavesOutOfAWatchIsNotLost() {
+    ProcessCluster etcd = Standbys.startEtcd(clusters, "3.5", "--max-txn-ops=5000");
+    MemberClient source = etcd.client(0);
+    TxnRequest.Builder large = TxnRequest.newBuilder();
+    IntStream.range(0, 2100).forEach(i -> large.addSuccess(Standbys.put("key/" + i, "", 0)));
+    source.txn(large.build()).orThrow();
+    ProcessCluster cluster = clusters.startEmbedded(Standbys.of(etcd, 1));
+    cluster.kill(0);
+    TxnRequest.Builder mixed = TxnRequest.newBuilder().addSuccess(Standbys.put("other", "", 0));
+    mixed.addSuccessBuilder().setRequestDeleteRange(Standbys.deletePrefix("key/7"));
+    source.txn(mixed.build()).orThrow();
+    source.put("key/7", "again").orThrow();
+    var unused =
+        KVGrpc.newBlockingStub(source.channel())
+            .compact(CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build());
+
+    cluster.restart(0);
+    assertEquals(4, Standbys.awaitRevision(cluster.client(0)));
+    RangeRequest atDeletion = Standbys.everything().setRevision(3).build();
+    assertEquals(
+        source.range(atDeletion).orThrow().getKvsList(),
+        cluster.client(0).range(atDeletion).orThrow().getKvsList());
+    assertEquals(1, cluster.metrics(0).get(SNAPSHOTS));
   }
 
   @Test

@@ -282,7 +282,7 @@ public final class Lessor {
 
     /** A lease is renewed twice: it must survive the wait, and its TTL counts from the response. */
     CompletableFuture<LeaseRenewResponse> serve(LeaseRenewRequest request) {
-      if (!request.getReadOnly()) {
+      if (!request.getReadOnly() && !state.isFenced()) {
         request.getIdsList().forEach(this::renew);
         Failpoint.BEFORE_RENEW.hit();
       }

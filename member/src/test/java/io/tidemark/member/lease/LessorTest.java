@@ -65,6 +65,28 @@ class LessorTest {
   }
 
   @Test
+  void aCopiedLeaseExpiresOnlyOnceItsTestAllowsIt() {
+    harness().copied = true;
+    harness().setLeaderTerm(1);
+    harness().grant(5, 2);
+    harness().grant(6, 2);
+    harness().advanceCommitting(10_000);
+    assertTrue(harness().leaseExists(5));
+    harness().lessor.setExpiryTest((id, _) -> id == 5);
+    harness().advanceCommitting(1000);
+    assertEquals(List.of(false, true), List.of(harness().leaseExists(5), harness().leaseExists(6)));
+  }
+
+  @Test
+  void aFencedLeaderAcknowledgesNoRenewal() {
+    harness().setLeaderTerm(1);
+    harness().grant(5, 2);
+    harness().fenced = true;
+    assertEquals(List.of(), harness().renew(5L).join());
+    assertEquals(2000, harness().timeToLive(5));
+  }
+
+  @Test
   void aLeaseExpiresAtItsTtlAndNotBefore() {
     harness().setLeaderTerm(1);
     harness().grant(5, 2);

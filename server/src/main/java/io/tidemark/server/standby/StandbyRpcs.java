@@ -3,6 +3,7 @@ package io.tidemark.server.standby;
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.tidemark.api.etcdserverpb.ResponseHeader;
+import io.tidemark.api.tidemarkpb.AbortPromotionRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.PromoteStandbyRequest;
 import io.tidemark.api.tidemarkpb.RevisionStampsRequest;
@@ -28,6 +29,7 @@ public record StandbyRpcs(ServiceContext context, StandbyService standby) {
     methods
         .add(ConsoleGrpc.getVerifyStandbyMethod(), context.asRoot(this::verify))
         .add(ConsoleGrpc.getPromoteStandbyMethod(), context.asRoot(this::promote))
+        .add(ConsoleGrpc.getAbortPromotionMethod(), context.asRoot(this::abort))
         .add(ConsoleGrpc.getRevisionStampsMethod(), this::stamps);
   }
 
@@ -53,6 +55,15 @@ public record StandbyRpcs(ServiceContext context, StandbyService standby) {
                         .admin()
                         .awaitOtherVoters()
                         .thenApply(_ -> response.setHeader(header()).build())));
+  }
+
+  private void abort(AbortPromotionRequest request, Responder responder) {
+    start(
+        responder,
+        () ->
+            standby
+                .abort(responder::isDone)
+                .thenApply(response -> response.setHeader(header()).build()));
   }
 
   private ResponseHeader header() {

@@ -103,11 +103,14 @@ final class WatchPump implements SourceWatch, Runnable {
     if (reason.isPresent() && member.timeline().isEmpty()) {
       throw new Broken(reason.get());
     }
+    if (now.revision() > received) {
+      requireAllDeletions(received); // a revision of only deletions may never arrive
+    }
     sampledNanos = System.nanoTime();
   }
 
   private void transfer(List<WatchResponse> responses) throws IOException {
-    boolean mayLackDeletions = release.losesCompactedDeletions();
+    boolean checked = false;
     for (WatchResponse response : responses) {
       if (response.getCompactRevision() != 0) {
         throw new Broken(
@@ -119,19 +122,21 @@ final class WatchPump implements SourceWatch, Runnable {
             .asRuntimeException();
       }
       if (response.getEventsCount() > 0) {
-        if (mayLackDeletions && isAtCompactRevision(response)) {
-          throw new Broken("the source may have left out the deletions of its compact revision");
+        if (!checked) {
+          requireAllDeletions(response.getEvents(0).getKv().getModRevision() - 1);
+          checked = true; // all of these responses had arrived before the check
         }
-        mayLackDeletions = false; // all of these responses had arrived before that check
         spool.add(withTime(response));
       }
     }
   }
 
-  /** While the revision before a response is readable, no revision in it has been compacted. */
-  private boolean isAtCompactRevision(WatchResponse response) {
-    return member.isCompacted(
-        Math.max(copiedRevision, response.getEvents(0).getKv().getModRevision() - 1));
+  /** While a revision is readable, no later one is the compact revision. */
+  private void requireAllDeletions(long afterRevision) {
+    if (release.losesCompactedDeletions()
+        && member.isCompacted(Math.max(copiedRevision, afterRevision))) {
+      throw new Broken("the source may have left out the deletions of its compact revision");
+    }
   }
 
   private Follow withTime(WatchResponse response) {

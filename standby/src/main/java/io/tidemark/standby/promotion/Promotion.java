@@ -169,7 +169,7 @@ final class Promotion {
       return new Action.Commit(attempt, report.revision(), report.holds(), false);
     }
     if (report.holds() && report.revision() == drainedRevision) {
-      boolean rehearsal = report.admission() == SourceMember.Admission.STANDBY;
+      boolean rehearsal = numbersAttempts && report.admission() == SourceMember.Admission.STANDBY;
       return new Action.Commit(attempt, drainedRevision, true, rehearsal);
     }
     if (retried || !numbersAttempts) {

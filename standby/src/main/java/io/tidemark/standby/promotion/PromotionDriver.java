@@ -18,6 +18,7 @@ import io.tidemark.standby.copy.UserCopier;
 import io.tidemark.standby.promotion.Promotion.Action;
 import io.tidemark.standby.promotion.Promotion.Event;
 import io.tidemark.standby.promotion.Promotion.Mode;
+import io.tidemark.statemachine.auth.AuthState;
 import io.tidemark.statemachine.stamp.ClockBump;
 import io.tidemark.statemachine.standby.Standby;
 import java.io.IOException;
@@ -41,6 +42,11 @@ public final class PromotionDriver implements AutoCloseable {
   private final PromoteStandbyResponse.Builder response = PromoteStandbyResponse.newBuilder();
   private @Nullable SourceConnection connection;
   private long fencedNanos;
+
+  // For a forced promotion: its bump or 0, and the newest revision that the source is known to
+  // have.
+  private long bump;
+  private long knownRevision;
 
   /**
    * Creates a driver.
@@ -86,23 +92,53 @@ public final class PromotionDriver implements AutoCloseable {
   }
 
   /**
-   * Promotes the standby, or aborts its promotion. This member must have caught up with its leader.
+   * Promotes the standby. This member must have caught up with its leader.
    *
-   * @param sourceRevision the newest revision that the source has reported
+   * @param reportedRevision the newest revision that the source has reported
    */
-  public PromoteStandbyResponse.Builder run(PromoteStandbyRequest request, long sourceRevision)
-      throws IOException {
-    Mode mode = request.getAbort() ? Mode.ABORT : request.getForce() ? Mode.FORCED : Mode.PLANNED;
-    long highest = Math.max(sourceRevision, local.progress().source().getRevision());
-    check(mode, request.getBumpRevision(), highest);
+  public PromoteStandbyResponse.Builder promote(
+      PromoteStandbyRequest request, long reportedRevision) throws IOException {
+    bump = request.getBumpRevision();
+    knownRevision = Math.max(reportedRevision, local.progress().source().getRevision());
+    if (!request.getForce()) {
+      requireFollowing();
+      local.lackOfSpace().ifPresent(StandbyException::refuse);
+      return run(Mode.PLANNED);
+    }
+    if (local.progress().loadedIndex() == 0) {
+      throw new StandbyException(
+          "the standby has not finished its first load, so it has no state of the source; wait if `standby status` shows no error, or else restore a backup");
+    }
+    local.corruptAlarm().ifPresent(StandbyException::refuse);
+    if (bump == 0) {
+      requireClock(Math.max(knownRevision, local.store().revision()));
+    }
+    return run(Mode.FORCED);
+  }
+
+  /** Voids every promotion so far, and lifts its fence. */
+  public PromoteStandbyResponse.Builder abort() throws IOException {
+    if (!local.hasLevel3()) {
+      throw new StandbyException(
+          "an abort needs feature level 3; run Tidemark 0.7 on every member, and end a hold with `downgrade cancel`");
+    }
+    AuthState copied = local.store().authStore().state();
+    boolean hadUsersBehindFence = local.progress().promoting() && copied.isEnabled();
+    var unused = run(Mode.ABORT);
+    return response.setUsersSkipped(
+        hadUsersBehindFence
+            && source().release().dropsPermissionsBehindAlarm()
+            && source().member().authStatus().getAuthRevision() > copied.revision());
+  }
+
+  private PromoteStandbyResponse.Builder run(Mode mode) throws IOException {
     Promotion promotion = new Promotion(mode, local.progress(), local.hasLevel3());
     boolean mayHaveBegun = local.progress().promoting();
-    long copiedUsers = local.store().authStore().state().revision();
     Action action = promotion.first();
     while (!(action instanceof Action.Finish)) {
       mayHaveBegun |= action instanceof Action.Begin || action instanceof Action.Raise;
       try {
-        action = promotion.next(execute(action, mode, request.getBumpRevision(), highest));
+        action = promotion.next(execute(action, mode));
       } catch (IOException | RuntimeException e) {
         if (mode == Mode.FORCED && needsSource(action)) {
           LOG.atWarn()
@@ -116,37 +152,7 @@ public final class PromotionDriver implements AutoCloseable {
         }
       }
     }
-    if (mode == Mode.ABORT && mayHaveBegun && source().release().dropsPermissionsBehindAlarm()) {
-      response.setUsersSkipped(
-          local.store().authStore().state().isEnabled()
-              && source().member().authStatus().getAuthRevision() > copiedUsers);
-    }
     return response;
-  }
-
-  private void check(Mode mode, long bump, long sourceRevision) {
-    switch (mode) {
-      case PLANNED -> {
-        requireFollowing();
-        local.lackOfSpace().ifPresent(StandbyException::refuse);
-      }
-      case FORCED -> {
-        if (local.progress().loadedIndex() == 0) {
-          throw new StandbyException(
-              "the standby has not finished its first load, so it has no state of the source; wait if `standby status` shows no error, or else restore a backup");
-        }
-        local.corruptAlarm().ifPresent(StandbyException::refuse);
-        if (bump == 0) {
-          requireClock(Math.max(sourceRevision, local.store().revision()));
-        }
-      }
-      case ABORT -> {
-        if (!local.hasLevel3()) {
-          throw new StandbyException(
-              "an abort needs feature level 3; run Tidemark 0.7 on every member, and end a hold with `downgrade cancel`");
-        }
-      }
-    }
   }
 
   private void requireClock(long revision) {
@@ -166,18 +172,18 @@ public final class PromotionDriver implements AutoCloseable {
   }
 
   private String advice(Mode mode, Action failed) {
+    if (!local.isActive()) {
+      return "The cluster has been promoted all the same; see `standby status`";
+    }
     if (mode == Mode.ABORT) {
       return failed instanceof Action.Lift
           ? "The promotion is void, and the standby lifts its fence as soon as the source responds"
           : "The promotion may still complete, so the source stays fenced. Repeat the command";
     }
-    return local.isActive()
-        ? "The source may take no writes now. Repeat the command, or give the source its writes back with `standby promote --abort`"
-        : "The cluster has been promoted all the same; see `standby status`";
+    return "The source may take no writes now. Repeat the command, or give the source its writes back with `standby promote --abort`";
   }
 
-  private Event execute(Action action, Mode mode, long bump, long sourceRevision)
-      throws IOException {
+  private Event execute(Action action, Mode mode) throws IOException {
     switch (action) {
       case Action.Inspect(long attempt) -> {
         return hasOtherHistory()
@@ -200,7 +206,7 @@ public final class PromotionDriver implements AutoCloseable {
       }
       case Action.Lift _ -> new Fence(source()).liftBefore(local.progress().attempt());
       case Action.Raise(long attempt) -> raise(attempt);
-      case Action.Commit commit -> commit(commit, mode == Mode.FORCED, bump, sourceRevision);
+      case Action.Commit commit -> commit(commit, mode == Mode.FORCED);
       case Action.Refuse(String reason) -> StandbyException.refuse(reason);
       case Action.Finish _ -> {}
     }
@@ -235,13 +241,13 @@ public final class PromotionDriver implements AutoCloseable {
     return revision;
   }
 
-  private void commit(Action.Commit commit, boolean forced, long bump, long reportedRevision) {
+  private void commit(Action.Commit commit, boolean forced) {
     boolean guarded = !hasOtherHistory();
     StandbyCommand.Builder command = StandbyCommand.newBuilder();
     StandbyCommand.Promote.Builder promote =
         command.getPromoteBuilder().setAttempt(commit.attempt());
     long sourceRevision =
-        forced ? Math.max(commit.sourceRevision(), reportedRevision) : commit.sourceRevision();
+        forced ? Math.max(commit.sourceRevision(), knownRevision) : commit.sourceRevision();
     long revision = forced ? completeOrUndoLoad(command) : sourceRevision;
     if (forced) {
       promote.setBumpTo(

@@ -2,6 +2,7 @@ package io.tidemark.ctl.command.standby;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.tidemark.api.tidemarkpb.AbortPromotionRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
 import io.tidemark.api.tidemarkpb.MemberView;
 import io.tidemark.api.tidemarkpb.MembersRequest;
@@ -191,21 +192,18 @@ public final class StandbyCommand extends CliCommand {
     if (abort && force) {
       throw CommandException.badArguments("--abort and --force are mutually exclusive");
     }
-    if (abort) {
-      requireAbort();
-    }
     if (bump != 0 && !force) {
       throw CommandException.badArguments("--bump-revision requires --force");
     }
     PromoteStandbyRequest request =
-        PromoteStandbyRequest.newBuilder()
-            .setForce(force)
-            .setBumpRevision(bump)
-            .setAbort(abort)
-            .build();
+        PromoteStandbyRequest.newBuilder().setForce(force).setBumpRevision(bump).build();
     PromoteStandbyResponse response;
     try {
-      response = callWithoutTimeout(stub -> stub.promoteStandby(request));
+      response =
+          callWithoutTimeout(stub ->
+              abort
+                  ? stub.abortPromotion(AbortPromotionRequest.getDefaultInstance())
+                  : stub.promoteStandby(request));
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == Status.Code.UNAVAILABLE) {
         err()
@@ -216,21 +214,6 @@ public final class StandbyCommand extends CliCommand {
       throw e;
     }
     context().printMessage(response, abort ? describeAbort(response) : describe(response));
-  }
-
-  /** A member of 0.6 would ignore the field of the request, and promote. */
-  private void requireAbort() {
-    MembersResponse response =
-        context()
-            .callTidemark(
-                "standby",
-                connection -> connection.console().members(MembersRequest.getDefaultInstance()));
-    if (response.getMembersList().stream()
-        .anyMatch(member ->
-            member.getStatus().getMaxFeatureLevel() != 0
-                && member.getStatus().getMaxFeatureLevel() < 3)) {
-      throw CommandException.badFeature("--abort needs Tidemark 0.7 or later on every member");
-    }
   }
 
   private static String describeAbort(PromoteStandbyResponse response) {

@@ -286,6 +286,7 @@ final class CompareCommand implements Callable<Integer> {
     }
     if (standbyObjects > 0 && !etcdOnly) {
       new StandbyRunner(comparison, standbyObjects).run();
+      new SourceImpactRunner(comparison).run();
     }
     if (quotaObjects > 0 && !etcdOnly) {
       new QuotaRunner(comparison, quotaObjects).run();

@@ -23,6 +23,7 @@ import io.tidemark.api.etcdserverpb.SnapshotRequest;
 import io.tidemark.api.etcdserverpb.StatusRequest;
 import io.tidemark.api.healthpb.HealthCheckRequest;
 import io.tidemark.api.healthpb.HealthGrpc;
+import io.tidemark.api.tidemarkpb.AbortPromotionRequest;
 import io.tidemark.api.tidemarkpb.ChangesRequest;
 import io.tidemark.api.tidemarkpb.ChildrenRequest;
 import io.tidemark.api.tidemarkpb.ConsoleGrpc;
@@ -215,6 +216,12 @@ final class ClusterRpcCases {
             "PromoteStandby",
             ConsoleGrpc.getPromoteStandbyMethod(),
             PromoteStandbyRequest.getDefaultInstance(),
+            RequiredAccess.ROOT,
+            statusText(EtcdError.NOT_STANDBY)),
+        new RpcCase(
+            "AbortPromotion",
+            ConsoleGrpc.getAbortPromotionMethod(),
+            AbortPromotionRequest.getDefaultInstance(),
             RequiredAccess.ROOT,
             statusText(EtcdError.NOT_STANDBY)),
         new RpcCase(

@@ -116,6 +116,7 @@ record FuzzSeed(
       Console/ListQuotas /console/api/quota/list
       Console/VerifyStandby /console/api/standby/verify
       Console/PromoteStandby /console/api/standby/promote
+      Console/AbortPromotion /console/api/standby/abort
       Console/RevisionStamps /console/api/standby/stamps
       """;
 

@@ -80,6 +80,7 @@ final class GatewayRoutes {
           route("quota/list", ConsoleGrpc.getListQuotasMethod()),
           route("standby/verify", ConsoleGrpc.getVerifyStandbyMethod()),
           route("standby/promote", ConsoleGrpc.getPromoteStandbyMethod()),
+          route("standby/abort", ConsoleGrpc.getAbortPromotionMethod()),
           route("standby/stamps", ConsoleGrpc.getRevisionStampsMethod()),
           route("history", ConsoleGrpc.getHistoryMethod()),
           route("changes", ConsoleGrpc.getChangesMethod()),
