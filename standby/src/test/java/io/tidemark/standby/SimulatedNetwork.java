@@ -50,16 +50,20 @@ final class SimulatedNetwork {
   }
 
   <T> T callSource(Supplier<T> request) {
-    return call(request, true);
+    return call(request, true, faults.get());
   }
 
   <T> T callLog(Supplier<T> request) {
-    return call(request, false);
+    return callLog(request, faults.get());
   }
 
-  private <T> T call(Supplier<T> request, boolean toSource) {
+  /** Like {@link #callLog}, with a given fault or none. */
+  <T> T callLog(Supplier<T> request, Fault fault) {
+    return call(request, false, fault);
+  }
+
+  private <T> T call(Supplier<T> request, boolean toSource, Fault fault) {
     threads.pause(upTo(10));
-    Fault fault = faults.get();
     if (fault == Fault.SOURCE_PARTITION) {
       loseSource(upTo(6000));
     } else if (fault == Fault.LOST_MAJORITY) {

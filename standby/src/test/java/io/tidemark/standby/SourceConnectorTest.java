@@ -46,7 +46,7 @@ final class SourceConnectorTest {
             };
           }
         };
-    try (SimulatedCluster cluster = new SimulatedCluster(directory, threads, network);
+    try (SimulatedStandby cluster = new SimulatedStandby(directory, threads, network);
         threads) {
       threads.run(() -> {
         new LeaderTasks(cluster, source).all().forEach(threads::start);

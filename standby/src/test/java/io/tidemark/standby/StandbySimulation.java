@@ -67,7 +67,7 @@ final class StandbySimulation implements AutoCloseable {
   private final SimulatedNetwork network;
   private final ModelEtcd etcd;
   private final Source source;
-  private final SimulatedCluster cluster;
+  private final SimulatedStandby cluster;
   private final List<String> trace = new ArrayList<>();
   private final List<Actor> member = new ArrayList<>();
   private final Set<String> intruders = new HashSet<>();
@@ -76,6 +76,7 @@ final class StandbySimulation implements AutoCloseable {
   private Actor command;
   private boolean calm;
   private boolean stopped;
+  private long quietUntilNanos;
   private int calls;
   private int callsOfFirstPromotion;
 
@@ -85,7 +86,7 @@ final class StandbySimulation implements AutoCloseable {
     this.network = new SimulatedNetwork(threads, random);
     this.etcd = new ModelEtcd(version);
     this.source = new SimulatedSource(etcd, network, threads);
-    this.cluster = new SimulatedCluster(directory, threads, network);
+    this.cluster = new SimulatedStandby(directory, threads, network);
     cluster.onApplied = this::onApplied;
     network.crashMember = this::restartMember;
   }
@@ -127,6 +128,7 @@ final class StandbySimulation implements AutoCloseable {
           }
           return chosen;
         };
+    cluster.latePromotions = step == Integer.MAX_VALUE ? 0 : random.nextInt(3);
     threads.run(this::operate);
   }
 
@@ -147,8 +149,12 @@ final class StandbySimulation implements AutoCloseable {
       run("promote --force");
     }
     boolean aborted = promoteOrAbort();
+    if (aborted && random.nextBoolean()) {
+      aborted = promoteOrAbort(); // among the late requests of the first attempt
+    }
     threads.pause(network.upTo(10_000));
     calm = true;
+    cluster.latePromotions = 0;
     threads.pause(Duration.ofSeconds(20)); // all late requests arrive
     if (aborted) {
       checkAborted();
@@ -209,7 +215,7 @@ final class StandbySimulation implements AutoCloseable {
   /** Returns whether the operator has given up, and the abort has been confirmed. */
   private boolean promoteOrAbort() {
     String error = run("promote");
-    callsOfFirstPromotion = calls;
+    callsOfFirstPromotion = callsOfFirstPromotion == 0 ? calls : callsOfFirstPromotion;
     boolean aborts = false;
     for (int tries = 0; !error.isEmpty() && cluster.isActive(); tries++) {
       assertFalse(error.contains("alarm disarm"), error);
@@ -278,7 +284,10 @@ final class StandbySimulation implements AutoCloseable {
         renew(ABANDONED_LEASE);
       }
       long before = etcd.revision;
-      request(round);
+      // While no key changes, a late entry still names the current revision.
+      if (threads.nanos() >= quietUntilNanos) {
+        request(round);
+      }
       if (etcd.revision > before && cluster.standby() instanceof Standby.Promoted promoted) {
         log("the source has taken a write");
         assertTrue(
@@ -347,6 +356,7 @@ final class StandbySimulation implements AutoCloseable {
   private void onApplied(StandbyCommand applied) {
     if (applied.hasAbortPromotion()) {
       log("applied an abort");
+      quietUntilNanos = threads.nanos() + random.nextInt(2) * network.upTo(10_000).toNanos();
       intruders.clear(); // the source is the authority again, and the operator has been told
     } else if (applied.hasPromote()) {
       log("applied the promotion");

@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /** A standby's log, whose entries the real state machine applies to a real store. */
-final class SimulatedCluster implements LocalCluster, AutoCloseable {
+final class SimulatedStandby implements LocalCluster, AutoCloseable {
   private static final long START_MILLIS = 1_800_000_000_000L;
 
   private final SimulatedThreads threads;
@@ -31,10 +31,13 @@ final class SimulatedCluster implements LocalCluster, AutoCloseable {
   private final LocalReplica replica;
   private long index;
 
+  /** This many entries that promote time out, and commit later. Few faults are as dangerous. */
+  int latePromotions;
+
   /** Called with each command that has succeeded. */
   Consumer<StandbyCommand> onApplied = _ -> {};
 
-  SimulatedCluster(Path directory, SimulatedThreads threads, SimulatedNetwork network) {
+  SimulatedStandby(Path directory, SimulatedThreads threads, SimulatedNetwork network) {
     this.threads = threads;
     this.network = network;
     this.replica =
@@ -95,7 +98,8 @@ final class SimulatedCluster implements LocalCluster, AutoCloseable {
   @Override
   public Runnable submit(StandbyCommand.Builder builder) {
     Command command = Command.of(m -> m.setStandby(builder));
-    var unused = network.callLog(() -> apply(command));
+    boolean isLate = builder.hasPromote() && latePromotions-- > 0;
+    var unused = network.callLog(() -> apply(command), isLate ? SimulatedNetwork.Fault.LATE_REQUEST : network.faults.get());
     return () -> {};
   }
 
