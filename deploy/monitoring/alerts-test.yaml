@@ -528,9 +528,55 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: a}
             exp_annotations:
-              summary: The standby a does not keep up with its source.
+              summary: The standby a lags behind its source, has an error, or is stuck in a promotion.
               runbook: docs/operations/monitoring.md#tidemarkstandbylagging
           - exp_labels: {severity: critical, job: c}
             exp_annotations:
-              summary: The standby c does not keep up with its source.
+              summary: The standby c lags behind its source, has an error, or is stuck in a promotion.
               runbook: docs/operations/monitoring.md#tidemarkstandbylagging
+
+  - interval: 1m
+    input_series:
+      # In a, the leader finds the source unsafe, and after an election the next leader does. Then the members restart.
+      - {series: 'tidemark_standby_source_unsafe{job="a", instance="1"}', values: '0 1 0x10'}
+      - {series: 'tidemark_standby_source_unsafe{job="a", instance="2"}', values: '0 0 0 1 0x8'}
+      - {series: 'tidemark_standby_source_unsafe{job="a", namespace="b", instance="1"}', values: '0x12'}
+    alert_rule_test:
+      - {alertname: TidemarkStandbySourceUnsafe, eval_time: 0m, exp_alerts: []}
+      - alertname: TidemarkStandbySourceUnsafe
+        eval_time: 1m
+        exp_alerts: &unsafe
+          - exp_labels: {severity: critical, job: a}
+            exp_annotations:
+              summary: The source of the promoted cluster a has taken writes since the promotion, or cannot be fenced.
+              runbook: docs/operations/monitoring.md#tidemarkstandbysourceunsafe
+      - {alertname: TidemarkStandbySourceUnsafe, eval_time: 2m, exp_alerts: *unsafe}
+      - {alertname: TidemarkStandbySourceUnsafe, eval_time: 6m, exp_alerts: []}
+
+  - interval: 1m
+    input_series:
+      # a stays fenced. b is fenced for a rehearsal. c has a corrupt member, whose ID only begins like a fence's.
+      - {series: 'etcd_debugging_server_alarms{job="a", instance="1", server_id="fe2ce00123456789", alarm_type="CORRUPT"}', values: '_ 1x5'}
+      - {series: 'etcd_debugging_server_alarms{job="a", instance="1", server_id="f1", alarm_type="CORRUPT"}', values: '0x6'}
+      - {series: 'etcd_debugging_server_alarms{job="b", instance="1", server_id="fe2ce00123456789", alarm_type="CORRUPT"}', values: '_ 1 stale'}
+      - {series: 'etcd_debugging_server_alarms{job="c", instance="1", server_id="fe2ce0012345678", alarm_type="CORRUPT"}', values: '1x6'}
+      - {series: 'etcd_debugging_server_alarms{job="other", instance="1", server_id="fe2ce00123456789", alarm_type="CORRUPT"}', values: '1x6'}
+      - {series: 'tidemark_build_info{job="a", instance="1"}', values: '1x6'}
+      - {series: 'tidemark_build_info{job="b", instance="1"}', values: '1x6'}
+      - {series: 'tidemark_build_info{job="c", instance="1"}', values: '1x6'}
+    alert_rule_test:
+      - {alertname: TidemarkClusterFenced, eval_time: 1m, exp_alerts: []}
+      - alertname: TidemarkClusterFenced
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a}
+            exp_annotations:
+              summary: A standby has fenced a, which serves no clients.
+              runbook: docs/operations/monitoring.md#tidemarkclusterfenced
+      - alertname: TidemarkAlarmActive
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: c, server_id: fe2ce0012345678, alarm_type: CORRUPT}
+            exp_annotations:
+              summary: Member fe2ce0012345678 of c has a CORRUPT alarm.
+              runbook: docs/operations/monitoring.md#tidemarkalarmactive

@@ -143,10 +143,12 @@ groups:
 
   - name: tidemark-resources
     rules:
+      # An alarm with such an ID is a standby's fence, which TidemarkClusterFenced reports.
       - alert: TidemarkAlarmActive
         expr: |
           max by (cluster, namespace, job, server_id, alarm_type) (
-            etcd_debugging_server_alarms and on (cluster, namespace, job, instance) tidemark_build_info
+            etcd_debugging_server_alarms{server_id!~"fe2ce0.........."}
+            and on (cluster, namespace, job, instance) tidemark_build_info
           ) == 1
         labels: {severity: critical}
         annotations:
@@ -288,5 +290,26 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: The standby {{ $labels.job }} does not keep up with its source.
+          summary: The standby {{ $labels.job }} lags behind its source, has an error, or is stuck in a promotion.
           runbook: docs/operations/monitoring.md#tidemarkstandbylagging
+
+      # Some findings are the leader's alone, so the range keeps the alert firing across an election.
+      - alert: TidemarkStandbySourceUnsafe
+        expr: max by (cluster, namespace, job) (max_over_time(tidemark_standby_source_unsafe[2m])) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The source of the promoted cluster {{ $labels.job }} has taken writes since the promotion, or cannot be fenced.
+          runbook: docs/operations/monitoring.md#tidemarkstandbysourceunsafe
+
+      # The alarms that TidemarkAlarmActive leaves out. A rehearsal's fence lasts only for a moment.
+      - alert: TidemarkClusterFenced
+        expr: |
+          max by (cluster, namespace, job) (
+            (etcd_debugging_server_alarms unless etcd_debugging_server_alarms{server_id!~"fe2ce0.........."})
+            and on (cluster, namespace, job, instance) tidemark_build_info
+          ) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A standby has fenced {{ $labels.job }}, which serves no clients.
+          runbook: docs/operations/monitoring.md#tidemarkclusterfenced
