@@ -1,6 +1,6 @@
 // The Alarms view: active alarms and each member's usage of the storage quota.
 
-import { call } from "./api.js";
+import { call, isFence } from "./api.js";
 import { count, hex, size } from "./format.js";
 import { Poller } from "./poller.js";
 import { ALARMS } from "./status.js";
@@ -17,7 +17,10 @@ export function create({ cluster, redraw }) {
   }
 
   function alarmCard({ memberID = "0", alarm = "NONE" }) {
-    return h("article", { class: "card alarm" }, h("header", {}, h("h2", {}, alarm), h("span", { class: "pill bad" }, cluster.name(memberID)), h("code", {}, hex(memberID))), h("p", {}, ALARMS[alarm] ?? ""));
+    const [title, owner, text] = isFence(alarm, hex(memberID))
+      ? ["Fence", "Raised by a standby", `Other tools list this fence as a CORRUPT alarm, but it is no sign of damage. ${ALARMS.FENCE}`]
+      : [alarm, cluster.name(memberID), ALARMS[alarm] ?? ""];
+    return h("article", { class: "card alarm" }, h("header", {}, h("h2", {}, title), h("span", { class: "pill bad" }, owner), h("code", {}, hex(memberID))), h("p", {}, text));
   }
 
   function render() {

@@ -152,6 +152,16 @@ export async function health(signal, alarms = []) {
   return alarm ? health(signal, [...alarms, alarm]) : { alarms, error: reason };
 }
 
+/** Returns whether an alarm is a standby's fence. Its member ID, here in hexadecimal, is then no member's. */
+export function isFence(type, memberId) {
+  return type === "CORRUPT" && /^fe2ce0[0-9a-f]{10}$/.test(memberId);
+}
+
+/** Returns whether a request was rejected because a standby has fenced the cluster. */
+export function isFenced(error) {
+  return error.message.startsWith("etcdserver: this cluster is fenced");
+}
+
 /** Returns whether the error only means that the caller aborted the request. */
 export function isAbort(error) {
   return error?.name === "AbortError";

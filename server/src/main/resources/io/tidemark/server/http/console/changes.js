@@ -73,7 +73,7 @@ function changeRow({ revision, time_millis: time, user, user_hidden: userHidden,
   );
 }
 
-export function create({ redraw }) {
+export function create({ cluster, redraw }) {
   const queries = new Queries(redraw);
   const shownSecrets = new Set();
 
@@ -107,7 +107,9 @@ export function create({ redraw }) {
     };
     const diff = renderDiff(queries, key, revision, { shown: shownSecrets.has(id), toggle });
     const link = h("a", { href: keyLink(key, revision) }, "Open the key at this revision");
-    const actions = h("p", { class: "muted" }, link, ", or undo the revision with ", h("code", {}, `tidemarkctl revert --revision ${revision}`));
+    const obstacle = cluster.fenced ? "a fenced cluster" : cluster.isStandby && "a standby";
+    const undo = obstacle ? `. It cannot be undone here, because ${obstacle} takes no writes.` : [", or undo the revision with ", h("code", {}, `tidemarkctl revert --revision ${revision}`)];
+    const actions = h("p", { class: "muted" }, link, undo);
     return h("tr", { key: `details ${id}`, class: "details" }, h("td", { colspan: "5" }, diff, actions));
   }
 

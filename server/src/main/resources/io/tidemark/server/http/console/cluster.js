@@ -1,13 +1,15 @@
 // Polls the status of all members and the health of the serving member once per second.
 
-import { call, health } from "./api.js";
+import { call, health, isFence, metrics } from "./api.js";
 import { formatTime, hex } from "./format.js";
 import { GRACE_MS, Poller } from "./poller.js";
+import { parse } from "./prometheus.js";
 
 const POLL_MS = 1000;
 const MAX_LAG_SAMPLES = 120;
 const MAX_EVENTS = 50;
 const STALE_MS = 1000;
+const ALARM_METRIC = "etcd_debugging_server_alarms";
 
 export class Cluster {
   /** onChange() runs after each poll. */
@@ -40,7 +42,8 @@ export class Cluster {
 
   async checkHealth(signal) {
     const startedAt = Date.now();
-    this.health = await health(signal);
+    const { alarms, error } = await health(signal);
+    this.health = { alarms: alarms.includes("CORRUPT") ? await listAlarms(signal) : alarms, error };
     if (!this.health.error) this.syncedAt = startedAt;
   }
 
@@ -51,8 +54,32 @@ export class Cluster {
    */
   localFreshness(updatedAt, failure) {
     const oldest = Math.min(updatedAt, this.syncedAt);
-    const cause = failure ?? this.healthPoller.failure ?? (this.health?.error ? new Error("the member cannot confirm that it has the latest writes") : null);
+    const unconfirmed = this.loading ? "this standby is loading a snapshot of its source" : "the member cannot confirm that it has the latest writes";
+    const cause = failure ?? this.healthPoller.failure ?? (this.health?.error ? new Error(unconfirmed) : null);
     return { updatedAt: oldest, failure: cause, stale: cause !== null || Date.now() - oldest > POLL_MS + GRACE_MS };
+  }
+
+  /** Whether the serving member is a standby without a complete copy. Known without a login. */
+  get loading() {
+    return Boolean(this.health?.error?.includes("this standby is loading"));
+  }
+
+  /** Whether a standby of this cluster has fenced it. Known without a login. */
+  get fenced() {
+    return Boolean(this.localMember()?.fenced || this.health?.alarms.includes("FENCE"));
+  }
+
+  /**
+   * Returns the cluster's status as a standby, or as a former one, or else null. The leader copies
+   * and guards the source, so only its status is complete.
+   */
+  standby() {
+    return this.leader()?.standby ?? this.localMember()?.standby ?? null;
+  }
+
+  /** Whether the cluster is a standby that has not been promoted. */
+  get isStandby() {
+    return (this.standby()?.state ?? "promoted") !== "promoted";
   }
 
   applyResponse(response) {
@@ -115,6 +142,14 @@ export class Cluster {
   }
 }
 
+// Returns the types of the active alarms, with "FENCE" for a standby's fence, which /health reports
+// as CORRUPT. The metrics name each alarm's member, and need neither a login nor a quorum.
+async function listAlarms(signal) {
+  const samples = parse(await metrics(signal), new Set([ALARM_METRIC])).get(ALARM_METRIC) ?? [];
+  const types = samples.filter(({ value }) => value === 1).map(({ labels }) => (isFence(labels.alarm_type, labels.server_id) ? "FENCE" : labels.alarm_type));
+  return [...new Set(types)];
+}
+
 // Returns the index against which a member's lag is measured. Members are sampled at different
 // times while the log grows, so this is the commit index that the member itself last received. If
 // that value is stale or the member has no leader, it is the highest commit index in the cluster.
@@ -151,7 +186,8 @@ function parseMember({ member, status, is_read_replica: readReplica = false, rou
     bytesInUse: number("db_size_in_use"),
     quota: number("quota_bytes"),
     clients: status.clients ?? [],
-    standby: status.standby && status.standby.state !== "promoted" ? { source: status.standby.source, state: status.standby.state, revisions: Number(status.standby.lag_revisions ?? 0), age: Number(status.standby.lag_millis ?? 0), error: status.standby.error ?? "" } : null,
+    standby: status.standby ? parseStandby(status.standby) : null,
+    fenced: Boolean(status.fenced),
     backup: status.backup ? { revision: Number(status.backup.restorable_revision ?? 0), age: Number(status.backup.age_millis ?? 0) } : null,
     watchers: {
       streams: watchers.streams ?? 0,
@@ -165,4 +201,12 @@ function parseMember({ member, status, is_read_replica: readReplica = false, rou
       list: status.watcher_list,
     },
   });
+}
+
+function parseStandby({ source = "", state, source_revision: sourceRevision = 0, lag_revisions: revisions = 0, lag_millis: age = 0, error = "", promotion }) {
+  return { source: source.replaceAll(",", ", "), state, sourceRevision: Number(sourceRevision), revisions: Number(revisions), age: Number(age), error, promotion: promotion ? parsePromotion(promotion) : null };
+}
+
+function parsePromotion({ revision = 0, time_millis: time = 0, forced = false, rehearsal = false, source_state: sourceState = "" }) {
+  return { revision: Number(revision), time: Number(time), forced, rehearsal, sourceState };
 }

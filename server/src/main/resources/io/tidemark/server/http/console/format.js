@@ -60,11 +60,19 @@ export function formatDateTime(millis) {
 }
 
 /**
- * Formats the time since an instant: 12 s, 5 min, 3 h.
+ * Formats the time since an instant.
  * @param {number} millis
  */
 export function age(millis) {
-  const seconds = Math.round((Date.now() - millis) / 1000);
+  return duration(Date.now() - millis);
+}
+
+/**
+ * Formats a length of time: 12 s, 5 min, 3 h.
+ * @param {number} millis
+ */
+export function duration(millis) {
+  const seconds = Math.round(millis / 1000);
   return seconds < 120 ? `${seconds} s` : seconds < 7200 ? `${Math.floor(seconds / 60)} min` : `${Math.floor(seconds / 3600)} h`;
 }
 

@@ -2,7 +2,6 @@
 // the slider that selects the revision.
 
 import { amend, currentAddress, navigationCount } from "./address.js";
-import { call } from "./api.js";
 import { formatInput, parseInput, toBase64, utf8 } from "./bytes.js";
 import { compactedTitle } from "./failures.js";
 import { count } from "./format.js";
@@ -12,7 +11,7 @@ import { stepRevision, Timeline } from "./timeline.js";
 import { KeyTree } from "./tree.js";
 import { button, editPrefix, empty, field, h, heading, toolbar } from "./ui.js";
 import { UsageTree } from "./usage.js";
-import { preferFormat, valueSection, ValueView } from "./value.js";
+import { preferFormat, readKey, valueSection, ValueView } from "./value.js";
 
 const DEFAULT_SEPARATOR = "/";
 
@@ -67,8 +66,7 @@ export function create({ cluster, redraw, showError }) {
     const key = applyForm(fields);
     if (!key.length) return;
     const navigation = navigationCount();
-    const request = { key: toBase64(key), count_only: true, serializable: true, revision: String(currentAddress().number("rev")) };
-    const exists = await call("/v3/kv/range", request).then((response) => response.count, () => false);
+    const exists = await readKey(key, currentAddress().number("rev"), { count_only: true }).then((response) => response.count, () => false);
     if (exists && navigation === navigationCount()) amend({ key }, { replace: true });
   }
 
@@ -89,6 +87,13 @@ export function create({ cluster, redraw, showError }) {
     redraw();
   }
 
+  function listing(page, gone) {
+    // Until the first part of its first snapshot arrives, a standby serves an empty store.
+    if (page.newest <= 1 && cluster.standby()?.state === "loading") return h("div", { class: "tree" }, empty("No keys yet", "This standby is loading a snapshot of its source."));
+    if (page.bySize) return usage.render(page);
+    return gone ? h("div", { class: "tree" }, h("p", { class: "muted" }, "The keys of this revision are no longer known.")) : tree.render(page);
+  }
+
   function render(address) {
     const page = read(address);
     const { key, revision, oldest } = page;
@@ -97,13 +102,12 @@ export function create({ cluster, redraw, showError }) {
     const history = key && detail.history.render(page, disclosure);
     detail.revisions = history?.revisions ?? [];
     const value = gone || !key ? valueSection(gone || empty("Select a key", "Its value at the selected revision and its history appear here.")) : detail.value.render(page, disclosure);
-    const listing = page.bySize ? usage.render(page) : gone ? h("div", { class: "tree" }, h("p", { class: "muted" }, "The keys of this revision are no longer known.")) : tree.render(page);
     return h(
       "div",
       { class: `keys ${revision ? "past" : ""}` },
       heading("Keys", "Move the slider to browse earlier revisions."),
       timeline.render(page, detail.revisions),
-      h("div", { class: "panes" }, h("div", { class: "pane left" }, form(page), listing), h("div", { key: detail.id, class: "pane right" }, value, history?.content)),
+      h("div", { class: "panes" }, h("div", { class: "pane left" }, form(page), listing(page, gone)), h("div", { key: detail.id, class: "pane right" }, value, history?.content)),
     );
   }
 

@@ -3,6 +3,7 @@
 import { amend, keyLink } from "./address.js";
 import { call, PERMISSION_DENIED } from "./api.js";
 import { fromBase64, renderName } from "./bytes.js";
+import { failureNotice } from "./failures.js";
 import { count, hex } from "./format.js";
 import { Poller } from "./poller.js";
 import { button, empty, h, heading, table } from "./ui.js";
@@ -11,6 +12,8 @@ const PAGE_SIZE = 50;
 const MAX_IN_FLIGHT = 4;
 const REFRESH_MS = 3000;
 const MAX_KEYS = 8;
+const NOTE = "When a lease expires or is revoked, its attached keys are deleted.";
+const STANDBY_NOTE = "A standby's leases do not count down. They are renewed and expire at the source.";
 
 const limitOf = (address) => address.number("limit") || PAGE_SIZE;
 
@@ -45,6 +48,7 @@ export function create({ cluster, redraw }) {
 
   function listing(wanted) {
     if (denied) return empty("No leases to show", "Listing leases requires permission to read every key that has one.");
+    if (!ids && poller.failure) return failureNotice(poller.failure, "the leases");
     if (!ids) return h("p", { class: "muted subtitle" }, "Loading…");
     if (ids.length === 0) return empty("No leases", "The cluster has no active leases.");
     const more = ids.length > wanted;
@@ -81,7 +85,7 @@ export function create({ cluster, redraw }) {
       limit = limitOf(address);
       poller.start();
     },
-    render: (address) => h("div", {}, heading("Leases", "When a lease expires or is revoked, its attached keys are deleted."), listing(limitOf(address))),
+    render: (address) => h("div", {}, heading("Leases", cluster.isStandby ? STANDBY_NOTE : NOTE), listing(limitOf(address))),
     stop: () => poller.stop(),
     freshness: () => (poller.stale ? poller : cluster.localFreshness(Date.now(), null)),
   };

@@ -2,6 +2,7 @@
 
 import { count, hex, size } from "./format.js";
 import { sparkline } from "./plot.js";
+import { describeLag, describePromotion, standbyStatus } from "./status.js";
 import { h, heading } from "./ui.js";
 
 function role(member) {
@@ -33,11 +34,18 @@ function backup(member, cluster) {
   return h("div", { class: `lag ${age > 60_000 ? "bad" : ""}`, "data-backup": "" }, h("span", {}, "Newest restorable point: ", text));
 }
 
+// Each member measures its own lag behind the source. The error keeps the details that the notice above leaves out.
 function standby(member) {
-  if (!member.standby) return null;
-  const { source, state, revisions, age, error } = member.standby;
-  const text = ["Standby of ", source.replaceAll(",", ", "), ": ", h("b", {}, state), `, ${count(revisions)} revisions and ${(age / 1000).toFixed(1)} s behind`, error ? `; ${error}` : ""];
+  if (!member.standby || member.standby.state === "promoted") return null;
+  const { state, age, error } = member.standby;
+  const text = ["Standby: ", h("b", {}, state), `, ${describeLag(member.standby)}`, error && h("small", { class: "muted" }, error)];
   return h("div", { class: `lag ${error || age > 60_000 ? "bad" : ""}`, "data-standby": "" }, h("span", {}, text));
+}
+
+// Once the notice about a promotion has gone, this is its only trace.
+function origin(cluster) {
+  const status = cluster.standby();
+  return status?.state === "promoted" && !standbyStatus(cluster) && h("p", { class: "muted subtitle", "data-promotion": "" }, describePromotion(status));
 }
 
 function card(member, cluster) {
@@ -82,6 +90,7 @@ export function create({ cluster }) {
       "div",
       {},
       heading("Members", "Lag is the number of committed entries that a member has not yet applied."),
+      origin(cluster),
       h("div", { class: "cards" }, cluster.members.map((member) => card(member, cluster))),
       h("h2", { class: "section-title" }, "Events since this page was opened"),
       h("ol", { class: "events" }, cluster.events.map((event) => h("li", { key: event, class: event.kind }, h("time", {}, event.at), event.text))),

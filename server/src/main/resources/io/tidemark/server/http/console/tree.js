@@ -3,7 +3,7 @@
 import { amend } from "./address.js";
 import { call, PERMISSION_DENIED } from "./api.js";
 import { escapeToString, fromBase64, renderName, toBase64, truncate } from "./bytes.js";
-import { failureNotice } from "./failures.js";
+import { describeFailure, failureNotice } from "./failures.js";
 import { count, short } from "./format.js";
 import { h, memo } from "./ui.js";
 
@@ -78,7 +78,7 @@ export class KeyTree {
       rows.push(row);
       if (!row.open) continue;
       const inner = this.addRows(rows, page, row);
-      if (!inner.data && inner.failure) rows.push({ id: `failure ${key}`, level: level + 1, parent: row, note: `Cannot load these keys: ${inner.failure.message}` });
+      if (!inner.data && inner.failure) rows.push({ id: `failure ${key}`, level: level + 1, parent: row, note: `Cannot load these keys: ${describeFailure(inner.failure)}` });
     }
     if (more) rows.push({ id: `more ${parent.key}`, level, parent, more });
     return listing;

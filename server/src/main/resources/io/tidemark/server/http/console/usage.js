@@ -3,6 +3,7 @@
 import { amend } from "./address.js";
 import { call, LOW_PRIORITY } from "./api.js";
 import { bytesEqual, fromBase64, renderName, toBase64 } from "./bytes.js";
+import { describeFailure } from "./failures.js";
 import { age, count, size } from "./format.js";
 import { button, h, table } from "./ui.js";
 
@@ -75,7 +76,7 @@ export class UsageTree {
       const action = button(label, null, () => (isFolder ? this.toggle(id) : amend({ key: id })), { "aria-expanded": isFolder ? String(open) : null });
       return [row(`${level} ${id}`, h("td", { class: "key", style }, action), child), ...(open ? this.rows(child.key, separator, level + 1) : [])];
     });
-    const note = data?.note ?? (failure ? `The scan failed: ${failure.message}` : progress ?? "Scanning…");
+    const note = data?.note ?? (failure ? `The scan failed: ${describeFailure(failure)}` : progress ?? "Scanning…");
     return [...rows, h("tr", { key: `note ${toBase64(prefix)}`, class: "note" }, h("td", { colspan: "5", class: "muted", style }, note))];
   }
 }

@@ -1,7 +1,7 @@
 // Shows one key's metadata and its value as text, JSON, the fields of a Kubernetes object, or hex.
 
 import { amend } from "./address.js";
-import { call } from "./api.js";
+import { ApiError, call, isFenced, OUT_OF_RANGE } from "./api.js";
 import { asText, fromBase64, renderBytes, renderName, toBase64, truncate } from "./bytes.js";
 import { copyText } from "./clipboard.js";
 import { failureNotice } from "./failures.js";
@@ -23,9 +23,22 @@ export function preferFormat(format) {
   amend({ format }, { replace: true });
 }
 
+/** Reads one key. A fenced cluster rejects a Range, but still serves the console the key's history. */
+export async function readKey(key, revision, options, signal) {
+  try {
+    return await call("/v3/kv/range", { key: toBase64(key), serializable: true, revision: String(revision), ...options }, signal);
+  } catch (failure) {
+    if (!isFenced(failure)) throw failure;
+  }
+  const { header, versions: [version] = [], compact_revision: compacted } = await call("/console/api/history", { key: toBase64(key), before: String(revision && revision + 1), limit: 1 }, signal);
+  if (revision > Number(header.revision)) throw new ApiError("required revision is a future revision", OUT_OF_RANGE);
+  if (revision && revision < Number(compacted)) throw new ApiError("required revision has been compacted", OUT_OF_RANGE);
+  return version && !version.deleted ? { kvs: [version.kv], count: "1" } : {};
+}
+
 // Returns null if the key does not exist.
 async function load(key, revision, showSecrets, signal) {
-  const { kvs } = await call("/v3/kv/range", { key: toBase64(key), serializable: true, revision: String(revision) }, signal);
+  const { kvs } = await readKey(key, revision, {}, signal);
   if (!kvs) return null;
   const kv = { ...kvs[0], key, value: fromBase64(kvs[0].value) };
   const text = asText(kv.value);

@@ -3,6 +3,7 @@
 
 import { ApiError, OUT_OF_RANGE, stream, UNAVAILABLE } from "./api.js";
 import { prefixEnd, toBase64 } from "./bytes.js";
+import { describeFailure } from "./failures.js";
 import { count, formatTime } from "./format.js";
 
 const MAX_EVENTS = 400;
@@ -50,7 +51,8 @@ export class Watch {
       const failure = await stream("/v3/watch", request, (message) => this.#receive(message), signal).catch((cause) => cause);
       if (signal.aborted) return;
       if (failure && failure.code !== UNAVAILABLE) return this.stop(failure);
-      this.note = failure ? `Watch interrupted: ${failure.message}. Resuming from revision ${count(this.next)}.` : "The member closed the watch stream. Reconnecting.";
+      const plan = this.next ? `Resuming from revision ${count(this.next)}.` : "Trying again.";
+      this.note = failure ? `Watch interrupted: ${describeFailure(failure)}. ${plan}` : "The member closed the watch stream. Reconnecting.";
       this.#markDisconnected();
       this.onChange();
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
