@@ -293,6 +293,14 @@ groups:
           summary: The standby {{ $labels.job }} lags behind its source, has an error, or is stuck in a promotion.
           runbook: docs/operations/monitoring.md#tidemarkstandbylagging
 
+      - alert: TidemarkPromotionUnfinished
+        expr: max by (cluster, namespace, job) (tidemark_standby_promoting) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The promotion of {{ $labels.job }} is unfinished, so its source may take no writes.
+          runbook: docs/operations/monitoring.md#tidemarkpromotionunfinished
+
       # Some findings are the leader's alone, so the range keeps the alert firing across an election.
       - alert: TidemarkStandbySourceUnsafe
         expr: max by (cluster, namespace, job) (max_over_time(tidemark_standby_source_unsafe[2m])) == 1

@@ -131,8 +131,8 @@ final class LeaderTasks {
     long written = standby.progress().source().getRevision();
     if (hasSource && !promotion.getRehearsal() && written > promotion.getSourceRevision()) {
       status.setError(
-          "the source has taken writes that this cluster lacks, in its revisions %d to %d; save a snapshot of the source, stop it, repeat the writes that matter here, and restart the members without --standby-of"
-              .formatted(promotion.getRevision() + 1, written));
+          "the source has taken writes that this cluster lacks, after its revision %d and up to %d; save a snapshot of the source, stop it, repeat the writes that matter here, and restart the members without --standby-of"
+              .formatted(promotion.getRevision(), written));
     } else if (hasSource) {
       status.setError(
           guarding

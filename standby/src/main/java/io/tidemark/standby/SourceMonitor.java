@@ -145,7 +145,7 @@ final class SourceMonitor implements Runnable {
               isOutage
                   ? "the source does not respond ("
                       + cause
-                      + "); if it is lost, take over with `standby promote --force`"
+                      + "); if it is lost for all members, take over with `standby promote --force`"
                   : cause,
               isOutage);
       barrier.complete(unavailable(cause));

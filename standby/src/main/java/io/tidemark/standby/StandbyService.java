@@ -330,6 +330,9 @@ public final class StandbyService implements AutoCloseable {
   }
 
   private void registerGauges(MetricRegistry metrics) {
+    metrics.registerGauge(
+        "tidemark_standby_promoting",
+        () -> local.isActive() && local.progress().promoting() ? 1 : 0);
     metrics.registerGauge("tidemark_standby_active", () -> local.isActive() ? 1 : 0);
     metrics.registerGauge("tidemark_standby_failing", () -> local.isActive() && hasError() ? 1 : 0);
     metrics.registerGauge(

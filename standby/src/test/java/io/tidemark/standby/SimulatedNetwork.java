@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.Random;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Carries the calls of a standby to its source and to its own log, and injects their faults. */
 final class SimulatedNetwork {
@@ -28,7 +29,7 @@ final class SimulatedNetwork {
   private long majorityReturnsNanos;
 
   /** Decides the fault of each call; null for none. */
-  Supplier<Fault> faults = () -> null;
+  Supplier<@Nullable Fault> faults = () -> null;
 
   Runnable crashMember = () -> {};
 
@@ -58,11 +59,11 @@ final class SimulatedNetwork {
   }
 
   /** Like {@link #callLog}, with a given fault or none. */
-  <T> T callLog(Supplier<T> request, Fault fault) {
+  <T> T callLog(Supplier<T> request, @Nullable Fault fault) {
     return call(request, false, fault);
   }
 
-  private <T> T call(Supplier<T> request, boolean toSource, Fault fault) {
+  private <T> T call(Supplier<T> request, boolean toSource, @Nullable Fault fault) {
     threads.pause(upTo(10));
     if (fault == Fault.SOURCE_PARTITION) {
       loseSource(upTo(6000));

@@ -24,6 +24,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The calls of a standby to a {@link ModelEtcd}. */
 record SimulatedSource(ModelEtcd etcd, SimulatedNetwork network, SimulatedThreads threads)
@@ -119,7 +120,7 @@ record SimulatedSource(ModelEtcd etcd, SimulatedNetwork network, SimulatedThread
   }
 
   @Override
-  public RevisionStampsResponse stamps(long first, long last) {
+  public @Nullable RevisionStampsResponse stamps(long first, long last) {
     return null;
   }
 

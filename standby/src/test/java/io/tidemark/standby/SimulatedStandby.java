@@ -99,7 +99,10 @@ final class SimulatedStandby implements LocalCluster, AutoCloseable {
   public Runnable submit(StandbyCommand.Builder builder) {
     Command command = Command.of(m -> m.setStandby(builder));
     boolean isLate = builder.hasPromote() && latePromotions-- > 0;
-    var unused = network.callLog(() -> apply(command), isLate ? SimulatedNetwork.Fault.LATE_REQUEST : network.faults.get());
+    var unused =
+        network.callLog(
+            () -> apply(command),
+            isLate ? SimulatedNetwork.Fault.LATE_REQUEST : network.faults.get());
     return () -> {};
   }
 

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs blocking code in simulated time. Only one thread runs at any moment, and the order follows
@@ -39,8 +40,8 @@ final class SimulatedThreads implements AutoCloseable {
 
   private final List<Actor> actors = new ArrayList<>();
   private final Semaphore schedulersTurn = new Semaphore(0);
-  private Actor running;
-  private Throwable failure;
+  private Actor running = new Actor();
+  private @Nullable Throwable failure;
   private long now;
 
   long nanos() {

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +28,7 @@ final class SourceConnectorTest {
     SimulatedNetwork network = new SimulatedNetwork(threads, new Random(1));
     ModelEtcd right = new ModelEtcd("3.7.5");
     IntStream.range(0, 5).forEach(i -> right.put("key", "", 0));
-    AtomicReference<String> current = new AtomicReference<>("RRR");
+    StringBuilder current = new StringBuilder("RRR");
     Source source =
         new Source() {
           @Override
@@ -39,7 +38,7 @@ final class SourceConnectorTest {
 
           @Override
           public SourceMember dial(String url, int round) {
-            return switch (current.get().charAt(Integer.parseInt(url))) {
+            return switch (current.charAt(Integer.parseInt(url))) {
               case 'R' -> new SimulatedSource(right, network, threads);
               case 'W' -> new SimulatedSource(new ModelEtcd("3.7.5"), network, threads);
               default -> throw Status.UNAVAILABLE.asRuntimeException();
@@ -51,7 +50,7 @@ final class SourceConnectorTest {
       threads.run(() -> {
         new LeaderTasks(cluster, source).all().forEach(threads::start);
         assertTrue(threads.await(() -> cluster.hasReached(6), Duration.ofMinutes(1)));
-        current.set(members);
+        current.replace(0, 3, members);
         network.loseSource(Duration.ofSeconds(2)); // ends all connections
         right.put("key", "", 0);
         threads.pause(Duration.ofMinutes(5));

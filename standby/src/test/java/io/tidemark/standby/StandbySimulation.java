@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One run: clients use a model of etcd, a standby follows it, and an operator promotes the standby
@@ -73,7 +74,7 @@ final class StandbySimulation implements AutoCloseable {
   private final Set<String> intruders = new HashSet<>();
   private final Set<Long> expired = new HashSet<>();
   private LeaderTasks tasks;
-  private Actor command;
+  private @Nullable Actor command;
   private boolean calm;
   private boolean stopped;
   private long quietUntilNanos;
@@ -88,6 +89,7 @@ final class StandbySimulation implements AutoCloseable {
     this.source = new SimulatedSource(etcd, network, threads);
     this.cluster = new SimulatedStandby(directory, threads, network);
     cluster.onApplied = this::onApplied;
+    this.tasks = new LeaderTasks(cluster, source);
     network.crashMember = this::restartMember;
   }
 
@@ -238,7 +240,7 @@ final class StandbySimulation implements AutoCloseable {
         PromoteStandbyRequest.newBuilder().setForce(words.endsWith("--force")).build();
     AtomicReference<String> error =
         new AtomicReference<>("the member has died; repeat, or run " + ABORT_ADVICE);
-    command =
+    Actor started =
         threads.start(() -> {
           try (PromotionDriver driver = new PromotionDriver(cluster, source, () -> {})) {
             cluster.catchUp();
@@ -252,10 +254,11 @@ final class StandbySimulation implements AutoCloseable {
             error.set(StandbyException.describe(e));
           }
         });
-    member.add(command);
-    assertTrue(threads.await(() -> !command.isAlive(), Duration.ofMinutes(5)), "the command hangs");
+    command = started;
+    member.add(started);
+    assertTrue(threads.await(() -> !started.isAlive(), Duration.ofMinutes(5)), "the command hangs");
     log("result: " + error.get());
-    return error.get();
+    return String.valueOf(error.get());
   }
 
   /** The old leader sometimes lives on for a while, as if it were only deposed. */
@@ -264,7 +267,7 @@ final class StandbySimulation implements AutoCloseable {
     if (random.nextBoolean()) {
       old.forEach(Actor::kill);
     } else if (threads.current() == command) {
-      command.kill();
+      threads.current().kill();
     }
     threads.start(() -> {
       threads.pause(network.upTo(3000));
@@ -345,7 +348,8 @@ final class StandbySimulation implements AutoCloseable {
         if (!expired.contains(id) && tasks.mayExpire(id, lease)) {
           log("lease " + id + " expires");
           assertTrue(
-              etcd.leaseDeadlineNanos.get(id) <= threads.nanos(), "one lock has two holders");
+              etcd.leaseDeadlineNanos.getOrDefault(id, 0L) <= threads.nanos(),
+              "one lock has two holders");
           expired.add(id);
         }
       }

@@ -3,6 +3,7 @@ package io.tidemark.api.errors;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The errors that clients can distinguish, each with its gRPC status code and message. Mirrors
@@ -200,6 +201,18 @@ public enum EtcdError {
       throw new IllegalArgumentException("unknown error ID " + id);
     }
     return error;
+  }
+
+  /**
+   * Returns whether an error means that the token must be refreshed.
+   *
+   * @param text a status description, or a watch cancel reason, which ends with a status
+   *     description
+   */
+  public static boolean isTokenRejected(@Nullable String text) {
+    return text != null
+        && (text.endsWith(INVALID_AUTH_TOKEN.message())
+            || text.endsWith(AUTH_OLD_REVISION.message()));
   }
 
   /** The gRPC status codes in use, duplicated so that this package does not depend on gRPC. */

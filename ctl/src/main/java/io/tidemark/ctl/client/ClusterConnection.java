@@ -280,7 +280,7 @@ public final class ClusterConnection implements AutoCloseable {
       } catch (StatusRuntimeException error) {
         boolean rejectedImmediately = System.nanoTime() - startNanos < IMMEDIATE_REJECTION_NANOS;
         if (authInterceptor == null
-            || !TokenAuthInterceptor.isTokenRejected(error.getStatus().getDescription())
+            || !EtcdError.isTokenRejected(error.getStatus().getDescription())
             || (refreshed && rejectedImmediately)) {
           throw error;
         }
@@ -333,7 +333,7 @@ public final class ClusterConnection implements AutoCloseable {
    * #callWithTokenRefresh} authenticates again.
    */
   public void throwIfTokenRejected(String cancelReason) {
-    if (authInterceptor != null && TokenAuthInterceptor.isTokenRejected(cancelReason)) {
+    if (authInterceptor != null && EtcdError.isTokenRejected(cancelReason)) {
       throw Status.UNAUTHENTICATED.withDescription(cancelReason).asRuntimeException();
     }
   }

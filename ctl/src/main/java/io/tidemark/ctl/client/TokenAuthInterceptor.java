@@ -7,12 +7,10 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.tidemark.api.errors.EtcdError;
 import io.tidemark.api.etcdserverpb.AuthGrpc;
 import io.tidemark.api.etcdserverpb.AuthenticateRequest;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Attaches a user's auth token to every RPC. A token expires after its TTL, and a JWT is also
@@ -41,18 +39,6 @@ final class TokenAuthInterceptor implements ClientInterceptor {
         .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .authenticate(request)
         .getToken();
-  }
-
-  /**
-   * Returns whether an error means that the token must be refreshed.
-   *
-   * @param text a status description, or a watch cancel reason, which ends with a status
-   *     description
-   */
-  static boolean isTokenRejected(@Nullable String text) {
-    return text != null
-        && (text.endsWith(EtcdError.INVALID_AUTH_TOKEN.message())
-            || text.endsWith(EtcdError.AUTH_OLD_REVISION.message()));
   }
 
   /** Obtains a new token for subsequent RPCs. */

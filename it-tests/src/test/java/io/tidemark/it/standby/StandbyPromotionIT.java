@@ -126,9 +126,9 @@ final class StandbyPromotionIT {
     source.put("key", "lost").orThrow();
     Standbys.restartWithoutReading(cluster);
     awaitFence(source);
-    awaitResult(1, "in its revisions 4 to 4", () -> ctl(cluster, "standby status" + root));
+    awaitResult(1, "after its revision 3 and up to 4", () -> ctl(cluster, "standby status" + root));
     etcd.kill(0);
-    assertResult(1, "in its revisions 4 to 4", ctl(cluster, "standby status" + root));
+    assertResult(1, "after its revision 3 and up to 4", ctl(cluster, "standby status" + root));
     assertEquals(1, cluster.metrics(0).get("tidemark_standby_source_unsafe"));
   }
 

@@ -68,10 +68,6 @@ final class GrpcSourceMember implements SourceMember {
   private static final Duration SCAN_TIMEOUT = Duration.ofMinutes(1);
   private static final int CONCURRENT_LOOKUPS = 256;
 
-  /** A token expires, a change of users ends a JWT, and authentication may be enabled later. */
-  private static final List<EtcdError> NEED_A_LOGIN =
-      List.of(EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION, EtcdError.USER_EMPTY);
-
   /**
    * No key has a negative version. The write is a deletion, because a NOSPACE alarm would reject a
    * put without stopping the source.
@@ -134,12 +130,21 @@ final class GrpcSourceMember implements SourceMember {
     try {
       return rpc.apply(newStub.apply(channel()).withDeadlineAfter(timeout));
     } catch (StatusRuntimeException e) {
-      if (NEED_A_LOGIN.stream().noneMatch(error -> StandbyException.is(e, error))) {
+      if (!needsLogin(e)) {
         throw e;
       }
       renewToken();
       return rpc.apply(newStub.apply(channel()).withDeadlineAfter(timeout));
     }
+  }
+
+  /**
+   * Authentication may be enabled at any time, and a certificate may name a user without rights.
+   */
+  private boolean needsLogin(StatusRuntimeException failure) {
+    return EtcdError.isTokenRejected(failure.getStatus().getDescription())
+        || StandbyException.is(failure, EtcdError.USER_EMPTY)
+        || (!loggedIn && StandbyException.is(failure, EtcdError.PERMISSION_DENIED));
   }
 
   /** Calls an RPC of Tidemark's own. Returns empty if the source lacks it. */

@@ -252,7 +252,8 @@ public final class PromotionDriver implements AutoCloseable {
     if (forced) {
       promote.setBumpTo(
           bump == 0
-              ? ClockBump.revisionAt(local.wallMillis())
+              ? new ClockBump(sourceRevision, sourceRevision)
+                  .target(local.store().revision(), local.wallMillis())
               : Math.addExact(Math.max(sourceRevision, local.store().revision()), bump));
     } else {
       promote.setRevision(revision);
