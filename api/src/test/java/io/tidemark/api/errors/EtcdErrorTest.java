@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class EtcdErrorTest {
   @Test
   void definesEveryEtcdError() {
-    assertEquals(81, EtcdError.values().length);
+    assertEquals(82, EtcdError.values().length);
   }
 
   @Test

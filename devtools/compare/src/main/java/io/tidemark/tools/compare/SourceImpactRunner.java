@@ -45,22 +45,9 @@ record SourceImpactRunner(Comparison comparison) {
           standby,
           () -> LockSupport.parkNanos(IDLE_TIME.toNanos()));
 
-      for (int first = 0; first < DELETED_KEYS; first += KEYS_PER_TXN) {
-        TxnRequest.Builder txn = TxnRequest.newBuilder();
-        IntStream.range(first, first + KEYS_PER_TXN)
-            .forEach(i ->
-                txn.addSuccessBuilder()
-                    .getRequestPutBuilder()
-                    .setKey(ByteString.copyFromUtf8("/jobs/queue/item-" + i)));
-        client.txn(txn.build()).orThrow();
-      }
+      createJobs(client);
       awaitStandby(client, standby);
-      DeleteRangeRequest jobs =
-          DeleteRangeRequest.newBuilder()
-              .setKey(ByteString.copyFromUtf8("/jobs/"))
-              .setRangeEnd(ByteString.copyFromUtf8("/jobs0"))
-              .build();
-      measure("A deletion of 100,000 keys", source, standby, () -> client.delete(jobs).orThrow());
+      measure("A deletion of 100,000 keys", source, standby, () -> deleteJobs(client));
 
       standby.stop(0);
       var unused =
@@ -72,6 +59,33 @@ record SourceImpactRunner(Comparison comparison) {
                   BACKLOG_PUTS);
       measure("A backlog of 312 MiB", source, standby, () -> standby.startMember(0));
     }
+    try (BenchCluster alone = comparison.start(comparison.systems().getFirst(), config);
+        MemberClient client = alone.connect(0)) {
+      createJobs(client);
+      measure("That deletion without a standby", alone, alone, () -> deleteJobs(client));
+    }
+  }
+
+  private static void createJobs(MemberClient client) {
+    for (int first = 0; first < DELETED_KEYS; first += KEYS_PER_TXN) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      IntStream.range(first, first + KEYS_PER_TXN)
+          .forEach(i ->
+              txn.addSuccessBuilder()
+                  .getRequestPutBuilder()
+                  .setKey(ByteString.copyFromUtf8("/jobs/queue/item-" + i)));
+      client.txn(txn.build()).orThrow();
+    }
+  }
+
+  private static void deleteJobs(MemberClient client) {
+    client
+        .delete(
+            DeleteRangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("/jobs/"))
+                .setRangeEnd(ByteString.copyFromUtf8("/jobs0"))
+                .build())
+        .orThrow();
   }
 
   /** Measures from the start of a step until the standby has caught up. */
