@@ -163,6 +163,10 @@
         </dependency>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-standby</artifactId>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-server</artifactId>
         </dependency>
       </dependencies>

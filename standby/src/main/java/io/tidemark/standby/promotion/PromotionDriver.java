@@ -43,9 +43,10 @@ public final class PromotionDriver implements AutoCloseable {
   private @Nullable SourceConnection connection;
   private long fencedNanos;
 
-  // For a forced promotion: its bump or 0, and the newest revision that the source is known to
-  // have.
+  /** The amount of a forced promotion's bump, or 0 to take the revision from the clock. */
   private long bump;
+
+  /** The newest revision that the source is known to have. */
   private long knownRevision;
 
   /**
@@ -219,10 +220,15 @@ public final class PromotionDriver implements AutoCloseable {
         && !halted.reason().equals(ABANDONED_LOAD);
   }
 
-  private void raise(long attempt) throws IOException {
+  /** Spares both clusters the steps of an attempt whose last entry would be rejected. */
+  private void requireCurrent(long attempt) {
     if (local.progress().attempt() != attempt) {
       throw new StandbyException("the promotion has been aborted");
     }
+  }
+
+  private void raise(long attempt) throws IOException {
+    requireCurrent(attempt);
     fencedNanos = local.nanoTime();
     LOG.info("stopping the writes of the source");
     new Fence(source()).raise(attempt);
@@ -286,6 +292,7 @@ public final class PromotionDriver implements AutoCloseable {
     if (load == null) {
       return revision;
     }
+    requireCurrent(promote.getPromote().getAttempt());
     if (local.standby() instanceof Standby.Loading) {
       local.propose(StandbyCommand.newBuilder().setHalt(ABANDONED_LOAD));
     }
