@@ -537,6 +537,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'tidemark_standby_promoting{job="a", instance="1"}', values: '0 1x3'}
+      - {series: 'tidemark_standby_promoting{job="b", instance="1"}', values: '0 1 0x2'}
+    alert_rule_test:
+      - {alertname: TidemarkPromotionUnfinished, eval_time: 1m, exp_alerts: []}
+      - alertname: TidemarkPromotionUnfinished
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: a}
+            exp_annotations:
+              summary: The promotion of a is unfinished, so its source may take no writes.
+              runbook: docs/operations/monitoring.md#tidemarkpromotionunfinished
+
+  - interval: 1m
+    input_series:
       # In a, the leader finds the source unsafe, and after an election the next leader does. Then the members restart.
       - {series: 'tidemark_standby_source_unsafe{job="a", instance="1"}', values: '0 1 0x10'}
       - {series: 'tidemark_standby_source_unsafe{job="a", instance="2"}', values: '0 0 0 1 0x8'}
@@ -580,17 +594,3 @@ tests:
             exp_annotations:
               summary: Member fe2ce0012345678 of c has a CORRUPT alarm.
               runbook: docs/operations/monitoring.md#tidemarkalarmactive
-
-  - interval: 1m
-    input_series:
-      - {series: 'tidemark_standby_promoting{job="a", instance="1"}', values: '0 1x3'}
-      - {series: 'tidemark_standby_promoting{job="b", instance="1"}', values: '0 1 0x2'}
-    alert_rule_test:
-      - {alertname: TidemarkPromotionUnfinished, eval_time: 1m, exp_alerts: []}
-      - alertname: TidemarkPromotionUnfinished
-        eval_time: 2m
-        exp_alerts:
-          - exp_labels: {severity: critical, job: a}
-            exp_annotations:
-              summary: The promotion of a is unfinished, so its source may take no writes.
-              runbook: docs/operations/monitoring.md#tidemarkpromotionunfinished

@@ -99,6 +99,7 @@ final class LeaderTasks {
     return Stream.of(
             standby.progress().promoting() ? FenceGuardDriver.UNFINISHED : "",
             local.obstacle().orElse(""),
+            standby.progress().foreignFence() ? FenceGuardDriver.FOREIGN : "",
             lag.getError(),
             following.failure().map(LeaderTask.Failure::text).orElse(""),
             reconciling.failure().map(LeaderTask.Failure::text).orElse(""),

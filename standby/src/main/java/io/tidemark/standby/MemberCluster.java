@@ -61,8 +61,12 @@ record MemberCluster(LocalCluster.Settings settings, StandbyService.Dependencies
   }
 
   private static void fail(EtcdError error) {
+    String remedy =
+        error.code() == Status.Code.UNAVAILABLE.value()
+            ? "; a majority of its members must be running"
+            : "";
     throw Status.UNAVAILABLE
-        .withDescription("in the standby: " + error.message())
+        .withDescription("in the standby: " + error.message() + remedy)
         .asRuntimeException();
   }
 

@@ -20,7 +20,43 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class SourceConnectorTest {
   @TempDir Path directory;
 
-  /** The three letters are the members after the first load: right, wiped or down. */
+  /**
+   * Returns a source with a URL for each letter: a right member, a wiped one, or one that is down.
+   */
+  private static Source source(CharSequence members, SimulatedSource right) {
+    return new Source() {
+      @Override
+      public List<String> urls() {
+        return IntStream.range(0, members.length()).mapToObj(Integer::toString).toList();
+      }
+
+      @Override
+      public SourceMember dial(String url, int round) {
+        return switch (members.charAt(Integer.parseInt(url))) {
+          case 'R' -> right;
+          case 'W' -> new SimulatedSource(new ModelEtcd("3.7.5"), right.network(), right.threads());
+          default -> throw Status.UNAVAILABLE.asRuntimeException();
+        };
+      }
+    };
+  }
+
+  @ParameterizedTest
+  @CsvSource({"WDD, false", "DRR, true", "DR, true"})
+  void theFirstLoadWaitsForHalfOfTheUrls(String members, boolean loads) {
+    SimulatedThreads threads = new SimulatedThreads();
+    SimulatedNetwork network = new SimulatedNetwork(threads, new Random(1));
+    Source source = source(members, new SimulatedSource(new ModelEtcd("3.7.5"), network, threads));
+    try (SimulatedStandby cluster = new SimulatedStandby(directory, threads, network);
+        threads) {
+      threads.run(() -> {
+        new LeaderTasks(cluster, source).all().forEach(threads::start);
+        assertEquals(loads, threads.await(() -> cluster.hasReached(1), Duration.ofMinutes(1)));
+      });
+    }
+  }
+
+  /** The three letters are the members after the first load. */
   @ParameterizedTest
   @CsvSource({"WRR, false", "RWW, false", "WDD, false", "DWR, false", "WWD, true", "WWW, true"})
   void onlyAMajorityWithAnotherHistoryHaltsAStandby(String members, boolean halts) {
@@ -29,22 +65,7 @@ final class SourceConnectorTest {
     ModelEtcd right = new ModelEtcd("3.7.5");
     IntStream.range(0, 5).forEach(i -> right.put("key", "", 0));
     StringBuilder current = new StringBuilder("RRR");
-    Source source =
-        new Source() {
-          @Override
-          public List<String> urls() {
-            return List.of("0", "1", "2");
-          }
-
-          @Override
-          public SourceMember dial(String url, int round) {
-            return switch (current.charAt(Integer.parseInt(url))) {
-              case 'R' -> new SimulatedSource(right, network, threads);
-              case 'W' -> new SimulatedSource(new ModelEtcd("3.7.5"), network, threads);
-              default -> throw Status.UNAVAILABLE.asRuntimeException();
-            };
-          }
-        };
+    Source source = source(current, new SimulatedSource(right, network, threads));
     try (SimulatedStandby cluster = new SimulatedStandby(directory, threads, network);
         threads) {
       threads.run(() -> {

@@ -72,6 +72,7 @@ final class ApplyCorpusStandby {
     log.reject(
         "behind the fence", EtcdError.CORRUPT, StandbyCommands.begin(0), follow(2, put("a", 4, 3)));
     log.accept("lift", StandbyCommands.ABORT, StandbyCommands.fence(AlarmAction.DEACTIVATE));
+    log.accept("another standby", step(StandbyCommand.newBuilder().setForeignFence(true)));
     log.accept("begin and abort", StandbyCommands.begin(1), StandbyCommands.ABORT);
     log.reject(
         "void",

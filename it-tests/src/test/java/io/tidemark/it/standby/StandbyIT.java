@@ -312,7 +312,6 @@ final class StandbyIT {
     return standby;
   }
 
-  @Tag("long")
   @Test
   void theSecondStandbyOfOneSourceIsNotPromotedButCanFollowTheFirst() {
     ProcessCluster etcd = startEtcd();
@@ -336,6 +335,11 @@ final class StandbyIT {
         "the report of the fence",
         Standbys.TIMEOUT,
         () -> Standbys.status(second.client(0)).getError().contains("another standby"));
+    etcd.kill(0);
+    second.kill(0);
+    restartWithoutReading(second);
+    Standbys.assertResult(
+        1, "may have been promoted", Standbys.ctl(second, "standby promote --force"));
     first.client(0).put("key", "").orThrow();
     assertEquals(3, Standbys.console(chained.client(0)).promoteStandby(request).getRevision());
     assertFails("corrupt cluster", first.client(0).put("key", ""));

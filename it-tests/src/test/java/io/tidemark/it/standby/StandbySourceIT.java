@@ -183,7 +183,7 @@ final class StandbySourceIT {
     }
     ProcessCluster cluster = clusters.startEmbedded(Standbys.of(etcd, 1));
 
-    assertResult(0, "keys in its v2 store", ctl(etcd, "standby preflight"));
+    assertResult(1, "keys in its v2 store", ctl(etcd, "standby preflight"));
     awaitResult(1, "keys in its v2 store", () -> ctl(cluster, "standby status"));
     assertResult(1, "keys in its v2 store", ctl(cluster, "standby promote"));
     etcd.client(0).put("key", "").orThrow();

@@ -79,7 +79,7 @@ public interface LocalCluster {
   default Optional<String> corruptAlarm() {
     if (store().alarms().isFenced()) {
       return Optional.of(
-          "a standby of this standby has fenced it; finish that promotion, or run `standby promote --abort` there");
+          "a standby of this standby has fenced it; finish that promotion, or run `standby promote --abort` there; to discard that standby, delete its data, and run `tidemarkctl alarm disarm --lift-fence` here");
     }
     return store().alarms().isActive(AlarmType.CORRUPT)
         ? Optional.of(

@@ -1,5 +1,6 @@
 package io.tidemark.standby.cluster;
 
+import com.google.common.collect.Iterables;
 import com.google.common.collect.LinkedListMultimap;
 import com.google.common.collect.ListMultimap;
 import io.grpc.Status;
@@ -57,7 +58,9 @@ public final class SourceConnector {
       if (found.isEmpty()) {
         throw Objects.requireNonNull(failure);
       }
-      return found.get(commonestCluster(found)).removeFirst();
+      return found
+          .get(isKnown ? Iterables.getOnlyElement(found.keySet()) : meantCluster(found))
+          .removeFirst();
     } finally {
       found.values().forEach(SourceConnection::close);
     }
@@ -82,13 +85,15 @@ public final class SourceConnector {
   }
 
   /** At the first contact, only the members themselves can tell which cluster is meant. */
-  private static long commonestCluster(ListMultimap<Long, SourceConnection> found) {
-    return found.keySet().stream()
-        .filter(id -> 2 * found.get(id).size() > found.size())
-        .findAny()
-        .orElseThrow(() ->
-            new StandbyException(
-                "the URLs in --standby-of lead to different clusters; list the members of one cluster"));
+  private long meantCluster(ListMultimap<Long, SourceConnection> found) {
+    for (long id : found.keySet()) {
+      int members = found.get(id).size();
+      if (2 * members > found.size() && 2 * members >= source.urls().size()) {
+        return id;
+      }
+    }
+    throw new StandbyException(
+        "too few of the URLs in --standby-of lead to one running cluster; start its members, and list no others");
   }
 
   /** Notes a failure of the last connection, and returns it with the member's URL. */

@@ -27,6 +27,9 @@ final class WatchPump implements SourceWatch, Runnable {
   /** An older sample proves nothing. This is also the largest error of a revision's time. */
   private static final Duration SAMPLE_LIFETIME = Duration.ofSeconds(3);
 
+  /** etcd queues this many responses for a stream, and reads no history for them. */
+  private static final int QUEUED_REVISIONS = 128;
+
   private record Sample(Backlog.Size size, long startNanos, long endNanos) {}
 
   private final GrpcSourceMember member;
@@ -100,7 +103,9 @@ final class WatchPump implements SourceWatch, Runnable {
     Optional<String> reason =
         new Backlog(now.revision() - received, recentBytes, earlier, now)
             .reasonForSnapshot(maxBacklogBytes);
-    if (reason.isPresent() && member.timeline().isEmpty()) {
+    if (reason.isPresent()
+        && now.revision() - received > QUEUED_REVISIONS
+        && member.timeline().isEmpty()) {
       throw new Broken(reason.get());
     }
     if (now.revision() > received) {

@@ -14,10 +14,6 @@ import java.util.OptionalLong;
  * source. They survive the source's restarts. Methods block.
  */
 record Fence(SourceConnection source) {
-  /** Why no standby is promoted while the source has the fence of another. */
-  static final String FOREIGN =
-      "another standby has fenced the source, and may have been promoted; follow that one with a new standby, or run `standby promote --abort` on it";
-
   /**
    * The source at one moment.
    *

@@ -19,6 +19,8 @@ final class FenceGuard {
     RAISE,
     /** Commit the source's revision, which shows a write that this cluster lacks. */
     RECORD_REVISION,
+    /** Commit whether another standby has fenced the source, which may be stopped soon. */
+    RECORD_FOREIGN_FENCE,
     /** Commit that the source needs no guard any more. */
     END
   }
@@ -26,16 +28,22 @@ final class FenceGuard {
   private FenceGuard() {}
 
   /** Returns the actions for a report that was made after {@code state} was read. */
-  static List<Action> onReport(Standby.Copy state, Fence.Report report) {
+  static List<Action> onReport(Standby.Copy state, Fence.Report report, boolean hasLevel3) {
+    List<Action> actions = new ArrayList<>();
     if (!(state
         instanceof Standby.Promoted(Standby.Progress progress, PromotionRecord promotion))) {
       // The request to raise a fence can arrive after the abort that was to lift it.
-      return report.hasVoid() ? List.of(Action.LIFT_VOID) : List.of();
+      if (report.hasVoid()) {
+        actions.add(Action.LIFT_VOID);
+      }
+      if (hasLevel3 && report.isForeign() != state.progress().foreignFence()) {
+        actions.add(Action.RECORD_FOREIGN_FENCE);
+      }
+      return actions;
     }
     if (promotion.getRehearsal()) {
       return List.of(Action.LIFT_VOID, Action.END);
     }
-    List<Action> actions = new ArrayList<>();
     if (report.isRaised() && !report.holds()) {
       actions.addAll(List.of(Action.LIFT_VOID, Action.LOWER));
     }
@@ -54,7 +62,7 @@ final class FenceGuard {
     if (report.isForeign()) {
       return Optional.of(
           state instanceof Standby.Active
-              ? Fence.FOREIGN
+              ? FenceGuardDriver.FOREIGN
               : "another standby has fenced the source too, and may take writes; stop that cluster, or run `standby promote --abort` on it");
     }
     if (state instanceof Standby.Promoted promoted) {

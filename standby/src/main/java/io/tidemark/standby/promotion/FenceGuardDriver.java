@@ -23,6 +23,10 @@ public final class FenceGuardDriver {
   public static final String UNFINISHED =
       "a promotion has begun, so the source may take no writes; finish it with `standby promote`, or give the source its writes back with `standby promote --abort`";
 
+  /** Why no standby is promoted after the source was seen with the fence of another. */
+  public static final String FOREIGN =
+      "another standby has fenced the source, and may have been promoted; follow that one with a new standby, or run `standby promote --abort` on it; if both it and the source are lost, restore a snapshot of this standby";
+
   private static final Logger LOG = LoggerFactory.getLogger(FenceGuardDriver.class);
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int ROUNDS_PER_V2_CHECK = 60;
@@ -102,7 +106,7 @@ public final class FenceGuardDriver {
     Fence fence = new Fence(source);
     long attempt = state.progress().attempt();
     Fence.Report report = fence.inspect(attempt);
-    List<FenceGuard.Action> actions = FenceGuard.onReport(state, report);
+    List<FenceGuard.Action> actions = FenceGuard.onReport(state, report, local.hasLevel3());
     for (FenceGuard.Action action : actions) {
       switch (action) {
         case LIFT_VOID -> fence.liftBefore(attempt);
@@ -117,6 +121,8 @@ public final class FenceGuardDriver {
               .log("the source has taken writes that this cluster lacks");
           local.propose(StandbyCommand.newBuilder().setSource(source.identify()));
         }
+        case RECORD_FOREIGN_FENCE ->
+            local.propose(StandbyCommand.newBuilder().setForeignFence(report.isForeign()));
         case END -> local.propose(StandbyCommand.newBuilder().setHalt("the rehearsal is over"));
       }
     }

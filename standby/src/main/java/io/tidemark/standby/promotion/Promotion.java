@@ -80,6 +80,7 @@ final class Promotion {
   private long attempt;
   private boolean begun;
   private boolean hasVoidFence;
+  private boolean foreignFence;
   private boolean sourceLost;
   private boolean retried;
 
@@ -97,6 +98,7 @@ final class Promotion {
   Promotion(Mode mode, Standby.Progress progress, boolean numbersAttempts) {
     this.mode = mode;
     this.numbersAttempts = numbersAttempts;
+    this.foreignFence = progress.foreignFence();
     this.attempt = progress.attempt();
     this.begun = progress.promoting() || !numbersAttempts;
     this.last = mode == Mode.ABORT ? new Action.Abort() : new Action.Inspect(attempt);
@@ -118,7 +120,7 @@ final class Promotion {
           }
           case Event.SourceLost _ -> {
             sourceLost = true;
-            yield fence();
+            yield foreignFence ? new Action.Refuse(FenceGuardDriver.FOREIGN) : fence();
           }
         };
     return last;
@@ -158,8 +160,9 @@ final class Promotion {
   }
 
   private Action afterInspection(Fence.Report report) {
-    if (report.isForeign()) {
-      return new Action.Refuse(Fence.FOREIGN);
+    foreignFence = report.isForeign();
+    if (foreignFence) {
+      return new Action.Refuse(FenceGuardDriver.FOREIGN);
     }
     if (drainedRevision < 0) {
       hasVoidFence = report.hasVoid() || (report.isRaised() && !begun);

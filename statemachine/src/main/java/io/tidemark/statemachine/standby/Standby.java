@@ -68,27 +68,33 @@ public sealed interface Standby {
    * @param attempt numbers the attempts to promote. An attempt with a lower number is void for
    *     ever, so any member may lift its fence at any time.
    * @param promoting whether the current attempt has begun, so that its fence may be up
+   * @param foreignFence whether the source had the fence of another standby when it last responded
    */
   record Progress(
       StandbyCommand.Source source,
       long sequence,
       long loadedIndex,
       long attempt,
-      boolean promoting) {
+      boolean promoting,
+      boolean foreignFence) {
     Progress next() {
-      return new Progress(source, sequence + 1, loadedIndex, attempt, promoting);
+      return new Progress(source, sequence + 1, loadedIndex, attempt, promoting, foreignFence);
     }
 
     Progress with(StandbyCommand.Source changed) {
-      return new Progress(changed, sequence, loadedIndex, attempt, promoting);
+      return new Progress(changed, sequence, loadedIndex, attempt, promoting, foreignFence);
     }
 
     Progress loadedAt(long index) {
-      return new Progress(source, sequence, index, attempt, promoting);
+      return new Progress(source, sequence, index, attempt, promoting, foreignFence);
     }
 
     Progress withAttempt(long number, boolean inProgress) {
-      return new Progress(source, sequence, loadedIndex, number, inProgress);
+      return new Progress(source, sequence, loadedIndex, number, inProgress, foreignFence);
+    }
+
+    Progress withForeignFence(boolean seen) {
+      return new Progress(source, sequence, loadedIndex, attempt, promoting, seen);
     }
   }
 

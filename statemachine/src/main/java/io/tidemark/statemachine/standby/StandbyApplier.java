@@ -63,7 +63,8 @@ public final class StandbyApplier {
       return NOT_STANDBY;
     }
     writer.leases().allowKeysWithoutLease();
-    return enter(new Loading(new Progress(source, 0, 0, 0, false), new LoadPosition(0, 2, 0, 0)));
+    return enter(
+        new Loading(new Progress(source, 0, 0, 0, false, false), new LoadPosition(0, 2, 0, 0)));
   }
 
   private Optional<EtcdError> apply(Active active, StandbyCommand command) {
@@ -86,6 +87,7 @@ public final class StandbyApplier {
           copies ? enter(new Halted(progress.next(), command.getHalt(), active.load())) : CHANGED;
       case BEGIN_PROMOTION ->
           command.getBeginPromotion() == progress.attempt() ? nextAttempt(active, true) : CHANGED;
+      case FOREIGN_FENCE -> update(active, progress.withForeignFence(command.getForeignFence()));
       case ABORT_PROMOTION -> nextAttempt(active, false);
       case PROMOTE ->
           inTurn || active.load() == null ? promote(active, command.getPromote()) : CHANGED;

@@ -57,7 +57,8 @@ final class StandbySchema {
             row.getSequence(),
             row.getLoadedIndex(),
             row.getAttempt(),
-            row.getPromoting());
+            row.getPromoting(),
+            row.getForeignFence());
     Standby.LoadPosition load =
         new Standby.LoadPosition(
             row.getCompleteRevision(),
@@ -89,7 +90,8 @@ final class StandbySchema {
             .setSequence(progress.sequence())
             .setLoadedIndex(progress.loadedIndex())
             .setAttempt(progress.attempt())
-            .setPromoting(progress.promoting());
+            .setPromoting(progress.promoting())
+            .setForeignFence(progress.foreignFence());
     Standby.LoadPosition load = state.load();
     if (load != null) {
       row.setPhase(Phase.LOADING)

@@ -42,7 +42,7 @@ public final class StandbyCommand extends CliCommand {
   @Command(
       description =
           "Name the settings and the data of the etcd at --endpoints that would meet a difference or a limit. Reads all keys.")
-  void preflight() {
+  int preflight() {
     Set<String> findings = new LinkedHashSet<>();
     String summary =
         context()
@@ -53,9 +53,11 @@ public final class StandbyCommand extends CliCommand {
               return source;
             });
     EndpointHttpClient http = new EndpointHttpClient(context().options());
+    boolean hasV2Keys = false;
     for (ClientEndpoint endpoint : context().endpoints()) {
       findings.addAll(FlagCheck.findings(http.get(endpoint, "/debug/vars")));
       if (EtcdRelease.listsV2Keys(Objects.toString(http.get(endpoint, "/v2/keys/"), ""))) {
+        hasV2Keys = true;
         findings.add("No promotion is possible: " + StandbyException.V2_KEYS + ".");
       }
     }
@@ -65,6 +67,7 @@ public final class StandbyCommand extends CliCommand {
         .print(
             (findings.isEmpty() ? "Nothing found. " : "")
                 + "Settings from a file or the environment are not visible here; try them in the rehearsal.\n");
+    return hasV2Keys ? CommandException.ERROR : 0;
   }
 
   @Command(
@@ -106,7 +109,10 @@ public final class StandbyCommand extends CliCommand {
       err().print("Error: the cluster has no leader; a majority of its members must be running\n");
     }
     for (MemberView member : members) {
-      String error = member.getStatus().getStandby().getError();
+      String error =
+          member.hasStatus()
+              ? member.getStatus().getStandby().getError()
+              : "the member does not respond";
       if (!error.isEmpty()) {
         err().print("Error: " + text(member.getMember().getName() + ": " + error) + "\n");
       }
@@ -241,7 +247,7 @@ public final class StandbyCommand extends CliCommand {
     return outcome
         + (response.getFenced()
             ? "The source takes no writes. Stop it now, so that its clients leave it.\n"
-            : "The source is not fenced. Keep it from returning: it would take writes until this cluster reaches it.\n")
+            : "The source is not fenced. Stop it, or keep it from returning, because both clusters would take writes.\n")
         + (response.getUsersSkipped()
             ? "Users or roles have changed behind the fence, where the source checks no permissions. Those changes were not copied.\n"
             : "");
