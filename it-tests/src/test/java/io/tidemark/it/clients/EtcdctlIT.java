@@ -208,7 +208,7 @@ class EtcdctlIT {
         result
             .out()
             .matches(
-                "%s, [0-9a-f]{1,16}, 3\\.7\\.\\d+, 3\\.7\\.0\\+tidemark\\.\\S+\\.level\\.2, %s, %<s, \\d+%%, 2\\.1 GB, %s, false, \\d+, \\d+, \\d+, , , false\n"
+                "%s, [0-9a-f]{1,16}, 3\\.7\\.\\d+, 3\\.7\\.0\\+tidemark\\.\\S+\\.level\\.3, %s, %<s, \\d+%%, 2\\.1 GB, %s, false, \\d+, \\d+, \\d+, , , false\n"
                     .formatted(cluster.endpoint(member), "[0-9.]+ [kMG]?B", isLeader)),
         result::describe);
   }
