@@ -49,7 +49,7 @@ final class StandbySimulation implements AutoCloseable {
   enum Scenario {
     ORDINARY,
     /** A job disarms or raises alarms, during and after the promotion. */
-    UPKEEP,
+    BACKGROUND_TASK,
     /** The source has a CORRUPT alarm, whose effect a NOSPACE alarm has ended in etcd 3.5. */
     OWN_ALARMS,
     /** A value changes without a revision, and the operator first tries {@code --force}. */
@@ -185,7 +185,7 @@ final class StandbySimulation implements AutoCloseable {
   private void upset() {
     switch (scenario) {
       case ORDINARY -> {}
-      case UPKEEP ->
+      case BACKGROUND_TASK ->
           threads.start(() -> {
             for (threads.pause(network.upTo(1500)); !calm; threads.pause(network.upTo(5000))) {
               disturbFence();
@@ -294,7 +294,7 @@ final class StandbySimulation implements AutoCloseable {
       if (etcd.revision > before && cluster.standby() instanceof Standby.Promoted promoted) {
         log("the source has taken a write");
         assertTrue(
-            promoted.promotion().getForced() || scenario == Scenario.UPKEEP,
+            promoted.promotion().getForced() || scenario == Scenario.BACKGROUND_TASK,
             "both clusters take writes");
       }
     }
@@ -364,7 +364,7 @@ final class StandbySimulation implements AutoCloseable {
       intruders.clear(); // the source is the authority again, and the operator has been told
     } else if (applied.hasPromote()) {
       log("applied the promotion");
-      if (applied.getPromote().getBumpTo() == 0 && scenario != Scenario.UPKEEP) {
+      if (applied.getPromote().getBumpTo() == 0 && scenario != Scenario.BACKGROUND_TASK) {
         assertFalse(etcd.admitsDeletions(), "both clusters take writes");
         assertEqualStores();
       }
@@ -419,7 +419,7 @@ final class StandbySimulation implements AutoCloseable {
     if (!promoted.promotion().getGuarded()) {
       return; // it had halted on the corrupt value
     }
-    if (scenario == Scenario.UPKEEP) {
+    if (scenario == Scenario.BACKGROUND_TASK) {
       disturbFence();
     }
     settle("the fence", () -> !etcd.admitsDeletions());

@@ -36,6 +36,8 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,16 +124,21 @@ public final class EtcdChannel implements AutoCloseable {
   public static SslContext tls(
       boolean verify, @Nullable Path caFile, @Nullable Path certFile, @Nullable Path keyFile)
       throws IOException, GeneralSecurityException {
-    SslContextBuilder builder = GrpcSslContexts.forClient();
-    if (verify) {
-      builder.trustManager(ClientTls.trustManager(caFile));
-    } else {
-      builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
-    }
-    if (certFile != null && keyFile != null) {
-      builder.keyManager(ClientTls.keyManager(certFile, keyFile));
-    }
-    return builder.build();
+    return tls(
+        verify
+            ? ClientTls.trustManager(caFile)
+            : InsecureTrustManagerFactory.INSTANCE.getTrustManagers()[0],
+        certFile == null || keyFile == null ? null : ClientTls.keyManager(certFile, keyFile));
+  }
+
+  /**
+   * Builds a client's TLS context.
+   *
+   * @param key null to present no certificate
+   */
+  public static SslContext tls(TrustManager trust, @Nullable KeyManager key) throws IOException {
+    SslContextBuilder builder = GrpcSslContexts.forClient().trustManager(trust);
+    return (key == null ? builder : builder.keyManager(key)).build();
   }
 
   /** Obtains a new token for later requests, unless the cluster has no authentication. Blocks. */
@@ -157,7 +164,8 @@ public final class EtcdChannel implements AutoCloseable {
     return channel;
   }
 
-  private static Channel withHeader(Channel channel, String name, String value) {
+  /** Returns a channel whose calls carry one more header. */
+  public static Channel withHeader(Channel channel, String name, String value) {
     Metadata headers = new Metadata();
     headers.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
     return ClientInterceptors.intercept(

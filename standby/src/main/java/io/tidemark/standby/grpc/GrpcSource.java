@@ -57,7 +57,8 @@ public final class GrpcSource implements Source {
 
   GrpcSourceMember dial(URI uri, int round) throws IOException {
     SourceTls tls = SourceTls.read(config); // the files may have been renewed
-    EtcdChannel channel = new EtcdChannel(uri, round, tls.forGrpc(), TIMEOUTS);
+    EtcdChannel channel =
+        new EtcdChannel(uri, round, EtcdChannel.tls(tls.trust(), tls.key()), TIMEOUTS);
     return new GrpcSourceMember(this, uri, round, channel, tls);
   }
 

@@ -1,8 +1,5 @@
 package io.tidemark.standby.grpc;
 
-import io.grpc.netty.GrpcSslContexts;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import io.tidemark.clusterconfig.model.StandbyConfig;
 import io.tidemark.clusterconfig.tls.ClientTls;
 import java.io.IOException;
@@ -31,11 +28,6 @@ record SourceTls(TrustManager trust, @Nullable KeyManager key) {
               + "; check --standby-cacert, --standby-cert and --standby-key",
           e);
     }
-  }
-
-  SslContext forGrpc() throws IOException {
-    SslContextBuilder builder = GrpcSslContexts.forClient().trustManager(trust);
-    return (key == null ? builder : builder.keyManager(key)).build();
   }
 
   SSLSocketFactory forHttp() throws GeneralSecurityException {

@@ -1,11 +1,10 @@
 package io.tidemark.standby.grpc;
 
 import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.MetadataUtils;
+import io.tidemark.member.client.EtcdChannel;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 
@@ -26,10 +25,7 @@ public final class StandbyCalls {
   }
 
   static Channel mark(Channel channel) {
-    Metadata headers = new Metadata();
-    headers.put(HEADER, "true");
-    return ClientInterceptors.intercept(
-        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    return EtcdChannel.withHeader(channel, HEADER.name(), "true");
   }
 
   /** Blocks for a result. An interrupt cancels the wait, and stays set. */

@@ -132,9 +132,8 @@ public final class FenceGuardDriver {
   private void checkLeases(SourceConnection source, Fence.Report report) {
     leases.onSourceResponded();
     for (LeaseTimeToLiveResponse lease : source.member().timesToLive(leases.takeDue())) {
-      // Behind a fence, etcd renews a lease until its time is negative. Tidemark renews none, and
-      // its
-      // time stops at 0. A standby renews none, and always reports the full time.
+      // Behind a fence, etcd renews a lease until its time is negative. Tidemark renews none,
+      // and its time stops at 0. A standby renews none, and always reports the full time.
       if (lease.getTTL() < (source.isEtcd() ? 0 : 1)
           || report.admission() == SourceMember.Admission.STANDBY) {
         leases.onEndedAtSource(lease.getID());
